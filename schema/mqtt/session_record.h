@@ -164,6 +164,7 @@ struct Seam {
     std::vector<MqttRule> rules{};
     std::vector<TopicOffsets> ends{};  // of the topics that messages leave or enter, as far as they existed
     Moment made{};
+    std::vector<std::string> stamped{};  // those of the topics that had stamp_writer
     bool operator==(const Seam&) const = default;
 };
 // The id in its key is this, followed by the writer's name. The ballot orders the seams of a writer.

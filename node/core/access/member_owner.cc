@@ -20,12 +20,4 @@ std::vector<NamedMember> members_named_by(const RequestBody& request) {
     return named;
 }
 
-// FNV-1a. The hash is stored, so it must never change.
-std::uint64_t owner_hash(std::string_view user) {
-    constexpr std::uint64_t kBasis = 0xcbf29ce484222325, kPrime = 0x100000001b3;
-    std::uint64_t hash = kBasis;
-    for (const char each : user) hash = (hash ^ static_cast<unsigned char>(each)) * kPrime;
-    return std::max<std::uint64_t>(hash, 1);
-}
-
 }  // namespace sedge::node

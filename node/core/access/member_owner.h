@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "schema/request.h"
+#include "schema/util/owner_hash.h"
 
 namespace sedge::node {
 
@@ -22,8 +23,5 @@ struct NamedMember {
 
 // The members in whose name the request acts, or which it would create. Empty for most requests.
 std::vector<NamedMember> members_named_by(const RequestBody& request);
-
-// Never 0, which stands for no user.
-std::uint64_t owner_hash(std::string_view user);
 
 }  // namespace sedge::node

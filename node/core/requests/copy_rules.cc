@@ -40,12 +40,11 @@ Status check_not_received(const Partition& partition, const ClientBatch& batch, 
     return {ErrorCode::out_of_order_sequence, "the partition has these records from another copy; nothing was stored"};
 }
 
-std::optional<Buffer> with_cursor_owner(const Partition& partition, const ClientBatch& batch, ByteView bytes,
-                                        const RequestStamp& sender, bool is_restored) {
+std::optional<Buffer> with_cursor_owner(const ClientBatch& batch, ByteView bytes, const RequestStamp& sender,
+                                        bool is_restored) {
     BatchExtension extension = batch.extension;
     if (!extension.step || sender.user == 0 || (is_restored && sender.manages)) return std::nullopt;
-    const std::uint64_t owner = extension.owner != 0 ? extension.owner : cursor_owner_of(partition, *extension.step);
-    if (owner == sender.user) return std::nullopt;
+    if (extension.owner == sender.user) return std::nullopt;
     const bool is_claimed = std::exchange(extension.owner, sender.user) != 0;
     Buffer owned = assemble_batch(batch.header, encode_extension(extension), bytes.subspan(batch.header.body_at()));
     // The next batch that has room for it names the owner.

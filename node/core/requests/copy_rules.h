@@ -20,8 +20,8 @@ Status check_cursor_owner(const Partition& partition, const CursorStep& step, co
 // out_of_order_sequence if the partition has some of the batch's records through another cursor or another mesh.
 Status check_not_received(const Partition& partition, const ClientBatch& batch, const RequestStamp& sender);
 // The batch with the sender as its owner; nullopt if it can be stored as it is. A restore keeps the owners.
-std::optional<Buffer> with_cursor_owner(const Partition& partition, const ClientBatch& batch, ByteView bytes,
-                                        const RequestStamp& sender, bool is_restored);
+std::optional<Buffer> with_cursor_owner(const ClientBatch& batch, ByteView bytes, const RequestStamp& sender,
+                                        bool is_restored);
 
 OriginHistoryResponse history_for(const Partition& partition, const OriginHistoryRequest& request,
                                   const RequestStamp& sender);

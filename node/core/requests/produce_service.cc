@@ -214,7 +214,7 @@ Status ProduceService::produce_batch(const Call& call, Topic& topic, InboundMess
     }
     if (Status status = appender_.open_transactions().admit(partition, header); !status.ok()) return status;
     report_strays(call, topic, partition, *batch);
-    auto amended = amend(call, topic, partition, *batch, bytes);
+    auto amended = amend(call, topic, *batch, bytes);
     if (!amended.ok()) return amended.status();
     std::optional<Buffer>& changed = *amended;
     if (topic.description.config.stamps_time && !call.request.at_offset && !is_copy)
@@ -253,14 +253,12 @@ void ProduceService::report_strays(const Call& call, const Topic& topic, const P
         strays_.on_new_source(topic_id);
 }
 
-Result<std::optional<Buffer>> ProduceService::amend(const Call& call, const Topic& topic, const Partition& partition,
-                                                    const ClientBatch& batch, ByteView bytes) const {
+Result<std::optional<Buffer>> ProduceService::amend(const Call& call, const Topic& topic, const ClientBatch& batch,
+                                                    ByteView bytes) const {
     const ProduceRequest& request = call.request;
     const bool is_copy = batch.extension.step.has_value();
     std::optional<Buffer> changed;
-    if (is_copy)
-        changed =
-            with_cursor_owner(partition, batch, bytes, cursor_user(call.from.stamp), request.at_offset.has_value());
+    if (is_copy) changed = with_cursor_owner(batch, bytes, cursor_user(call.from.stamp), request.at_offset.has_value());
     if (!changed && batch.has_wrong_max_timestamp) changed = with_header(batch.header, bytes);
     // A pull and a restore bring the records of others.
     const bool is_relayed = (is_copy || request.at_offset) && may_name_other_writers(request.writer);

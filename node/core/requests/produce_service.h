@@ -66,8 +66,8 @@ class ProduceService {
     Status check_key_place(const Topic& topic, const ProduceRequest& request);
     void report_strays(const Call& call, const Topic& topic, const Partition& partition, const ClientBatch& batch);
     // The batch as it is to be stored, if that differs from what the client has sent.
-    Result<std::optional<Buffer>> amend(const Call& call, const Topic& topic, const Partition& partition,
-                                        const ClientBatch& batch, ByteView bytes) const;
+    Result<std::optional<Buffer>> amend(const Call& call, const Topic& topic, const ClientBatch& batch,
+                                        ByteView bytes) const;
     // nullopt if the copied batch is to be appended. Otherwise the request is answered, unless this returns an error.
     std::optional<Status> compare_cursor(const Call& call, const Topic& topic, Partition& partition,
                                          const ClientBatch& batch);

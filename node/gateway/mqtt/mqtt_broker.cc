@@ -41,6 +41,7 @@ struct MqttParts {
         services.copies.poll();
         services.retained.poll();
         services.feeds.poll();
+        services.names.poll();
         services.rights.poll();
         services.owners.poll();
         services.mesh.poll();
@@ -93,6 +94,7 @@ void MqttBroker::disconnect(ConnectionNumber connection, Reason reason) {
 
 void MqttBroker::on_access_changed() {
     parts_->services.rights.on_access_changed();
+    parts_->services.names.on_access_changed();
     parts_->services.layout.on_access_changed();
     parts_->services.owners.on_access_changed();
     parts_->host.on_access_changed();

@@ -87,6 +87,14 @@ bool MappedTopic::is_current(std::uint32_t& ticket) {
     return true;
 }
 
+std::uint64_t MappedTopic::end_in(const std::vector<TopicOffsets>& list, std::uint32_t partition) const {
+    std::uint64_t highest = 0;
+    for (const TopicOffsets& each : list) {
+        if (each.topic == name_) highest = std::max(highest, offset_in(tag_, ancestors_, each, partition));
+    }
+    return highest;
+}
+
 ListOffsetsRequest MappedTopic::end_request(std::uint32_t partition, Isolation isolation) const {
     return {name_, PartitionIndex{partition}, ListOffsetsRequest::At::end, 0, false, isolation};
 }
@@ -281,32 +289,6 @@ std::vector<MappedTopic*> MeshView::topics_of_filter(std::string_view filter) {
         }
     }
     return result;
-}
-
-std::optional<std::string> MeshView::name_of_foreign(const MappedTopic& topic, std::string_view key,
-                                                     const Routes::IsBefore& is_before) const {
-    const std::vector<MqttRule>& rules = routes_.rules();
-    const bool has_name = is_topic_name(key);
-    const bool is_reserved = key.starts_with("$SYS") && matches("$SYS/#", key) && !is_open_to_publishers(rules, key);
-    if (has_name && !is_reserved && routes_.has_led_to(topic.name(), key, is_before)) return std::string();
-    // A link or a program still writes in the old way. Without permissions it could as well write the new topic.
-    if (has_name && !is_reserved && !context_.options.is_secured && routes_.has_moved_from(topic.name(), key))
-        return std::string();
-    std::string name = topic.name() + "/" + std::string(has_name ? key : "");
-    if (!has_name || !is_topic_name(name)) name = topic.name();
-    const auto rule = std::ranges::find_if(rules, [&](const MqttRule& each) { return matches(each.filter, name); });
-    if (rule != rules.end() && rule->topic != topic.name()) return std::nullopt;
-    return name;
-}
-
-bool MeshView::was_mapped(const MappedTopic& topic, std::string_view key) const {
-    const auto maps = [&](const MqttRule& rule) { return rule.topic == topic.name() && matches(rule.filter, key); };
-    const auto leads = [&](const Routes::Rules& rules) {
-        return !rules.empty() && topic_for(rules, key) == topic.name();
-    };
-    return is_topic_name(key) &&
-           (std::ranges::any_of(routes_.rules(), maps) || routes_.has_moved_from(topic.name(), key) ||
-            std::ranges::any_of(routes_.other_rules(), leads));
 }
 
 // --- Rules ---

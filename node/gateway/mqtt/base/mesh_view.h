@@ -77,6 +77,8 @@ class MappedTopic {
     std::size_t max_batch_bytes() const { return max_batch_bytes_; }
     bool stamps_writer() const { return stamps_writer_; }
     bool is_replicated() const { return most_replicas_ > 1; }
+    // The highest offset that the list's entries for this topic stand for; 0 if it has none.
+    std::uint64_t end_in(const std::vector<TopicOffsets>& list, std::uint32_t partition) const;
     ListOffsetsRequest end_request(std::uint32_t partition, Isolation isolation) const;
 
     // The highest timestamp of the messages of QoS 0 that this node's subscribers have been offered.
@@ -146,14 +148,6 @@ class MeshView {
     // The topics that may hold a message for this filter: under this node's rules, and under any.
     std::vector<MappedTopic*> own_topics_of_filter(std::string_view filter);
     std::vector<MappedTopic*> topics_of_filter(std::string_view filter);
-    // The MQTT topic of a record whose key is none, or belongs into another topic; empty if the key is the MQTT topic.
-    // Otherwise the right to write one topic would be the right to publish under any name.
-    // Nothing if a rule gives that name to another topic, too.
-    std::optional<std::string> name_of_foreign(const MappedTopic& topic, std::string_view key,
-                                               const Routes::IsBefore& is_before) const;
-
-    // Whether a rule that is hidden now, or no longer holds, maps the key to the topic.
-    bool was_mapped(const MappedTopic& topic, std::string_view key) const;
 
     Routes& routes() { return routes_; }
     const Routes& routes() const { return routes_; }

@@ -1,9 +1,12 @@
 #include "node/gateway/mqtt/base/record_chunk.h"
 
 #include <algorithm>
+#include <cstring>
 #include <utility>
 
 #include "node/gateway/session/fetching.h"
+#include "schema/batch/batch_assembly.h"
+#include "schema/topics/shipped_source.h"
 
 namespace sedge::gateway::mqtt {
 namespace {
@@ -24,7 +27,7 @@ FetchRequest RecordChunk::request(std::string_view topic, std::uint32_t partitio
     return fetch_of(topic, PartitionIndex{partition}, Offset{from}, kChunkFetchBytes, max_wait_ms);
 }
 
-Result<RecordChunk> RecordChunk::decode(const Reply& reply, std::uint64_t from) {
+Result<RecordChunk> RecordChunk::decode(const Reply& reply, std::uint64_t from, std::string_view needed_text) {
     RecordChunk chunk(from, from);
     if (const ErrorResponse* error = reply.error()) {
         const auto end = end_of_gap(error->status.code, error->next_offset, Offset{from});
@@ -34,7 +37,7 @@ Result<RecordChunk> RecordChunk::decode(const Reply& reply, std::uint64_t from) 
     }
     chunk.memory_ = reply.frames;
     BatchCursor batches(reply.frames);
-    while (!chunk.is_full() && batches.next()) chunk.add_batch(batches.header(), batches.bytes());
+    while (!chunk.is_full() && batches.next()) chunk.add_batch(batches.header(), batches.bytes(), needed_text);
     if (!batches.status().ok()) return batches.status();
     return chunk;
 }
@@ -44,13 +47,24 @@ bool RecordChunk::is_full() const {
 }
 
 // A client can store a batch whose body is malformed. Subscribers get the records before the flaw.
-void RecordChunk::add_batch(const BatchHeader& header, ByteView batch) {
+void RecordChunk::add_batch(const BatchHeader& header, ByteView batch, std::string_view needed_text) {
     std::uint64_t end = header.end_offset().value;
     if (first_epoch_ == 0) first_epoch_ = header.epoch.value;
     last_epoch_ = std::max(last_epoch_, header.epoch.value);
     Buffer scratch;
     const auto body = batch_body(header, batch, scratch);
     bytes_ += batch.size() + scratch.size();
+    if (!needed_text.empty() && body.ok() &&
+        (body->empty() || memmem(body->data(), body->size(), needed_text.data(), needed_text.size()) == nullptr)) {
+        left_out_ += header.records;
+        end_ = std::max(end_, end);
+        return;
+    }
+    const auto origins = read_origins(header, batch);
+    const bool is_copy = origins && !origins->at(header.base_offset).mesh_id.starts_with(kShippedSourcePrefix);
+    const Result<BatchExtension> extension =
+        origins ? read_extension(header, batch) : Result<BatchExtension>(BatchExtension());
+    const std::uint64_t owner = extension.ok() && extension->step ? extension->owner : 0;
     std::size_t view_bytes = 0;
     const auto add = [&](Offset offset, RecordView& record) {
         if (offset.value < end_) return true;
@@ -59,7 +73,7 @@ void RecordChunk::add_batch(const BatchHeader& header, ByteView batch) {
             return false;
         }
         view_bytes += sizeof(ChunkRecord) + sizeof(std::string_view) + record.headers.size() * sizeof(RecordHeader);
-        records_.push_back({offset.value, header.epoch.value, MqttMessage(record)});
+        records_.push_back({offset.value, header.epoch.value, MqttMessage(record), is_copy, owner});
         if (records_.back().message.is_late) records_.pop_back();
         return true;
     };

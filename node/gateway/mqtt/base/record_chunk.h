@@ -20,6 +20,8 @@ struct ChunkRecord {
     std::uint64_t offset = 0;
     std::uint32_t epoch = 0;
     MqttMessage message;
+    bool is_copy = false;     // a link has brought it
+    std::uint64_t owner = 0;  // see BatchExtension::owner
 };
 
 // Of a fetch's response; nothing if it has none.
@@ -37,14 +39,14 @@ class RecordChunk {
     static FetchRequest request(std::string_view topic, std::uint32_t partition, std::uint64_t from,
                                 std::uint32_t max_wait_ms);
     // It leaves out the rest of a response that expands to too many records or bytes. Records that are gone make a
-    // chunk for which is_gap() holds.
-    static Result<RecordChunk> decode(const Reply& reply, std::uint64_t from);
+    // chunk for which is_gap() holds. With `needed_text` it leaves out the records of batches that do not contain that.
+    static Result<RecordChunk> decode(const Reply& reply, std::uint64_t from, std::string_view needed_text = {});
 
     std::uint64_t begin() const { return begin_; }
     std::uint64_t end() const { return end_; }
     bool is_gap() const { return is_gap_; }
     // Some offset has no record, as after compaction or a transaction.
-    bool has_holes() const { return records_.size() < end_ - begin_; }
+    bool has_holes() const { return records_.size() + left_out_ < end_ - begin_; }
     // Of its first and its last batch; 0 if it has none.
     std::uint32_t first_epoch() const { return first_epoch_; }
     std::uint32_t last_epoch() const { return last_epoch_; }
@@ -70,11 +72,12 @@ class RecordChunk {
 
   private:
     bool is_full() const;
-    void add_batch(const BatchHeader& header, ByteView batch);
+    void add_batch(const BatchHeader& header, ByteView batch, std::string_view needed_text);
 
     std::uint64_t begin_;
     std::uint64_t end_;
     std::uint32_t first_epoch_ = 0, last_epoch_ = 0;
+    std::uint64_t left_out_ = 0;
     bool is_gap_ = false;
     std::size_t bytes_ = sizeof(RecordChunk);
     std::vector<ChunkRecord> records_;

@@ -29,6 +29,7 @@ struct SessionServices {
     EngineContext context;
     MeshView mesh{context};
     RightsDirectory rights{context};
+    RecordNames names{context, mesh, rights};
     RetainedStore retained{context, mesh};
     CopiedRetained copies{context, mesh, retained};
     SessionTable table{context, mesh};
@@ -37,7 +38,7 @@ struct SessionServices {
     PublishSources sources{context, table};
     SessionWriter writer{context, mesh, table, placement, sources};
     SessionOwners owners{context, table};
-    MqttFeeds feeds{context, mesh, table.tail()};
+    MqttFeeds feeds{context, mesh, names, table.tail()};
     LocalRelay relay{context, mesh, feeds, retained};
     SystemTopics figures;
     PublishQueues queues{

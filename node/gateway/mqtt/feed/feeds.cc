@@ -13,7 +13,7 @@ TopicFeed* MqttFeeds::find(std::string_view topic) {
         dispatch(feed, partition, chunk);
     };
     const auto on_rewound = [this] { index_.for_each_reader([](FeedReader& reader) { reader.fit_cursors(); }); };
-    return &feeds_.try_emplace(mapped->name(), context_, mesh_, sessions_, *mapped, cache_, on_live, on_rewound)
+    return &feeds_.try_emplace(mapped->name(), context_, mesh_, names_, sessions_, *mapped, cache_, on_live, on_rewound)
                 .first->second;
 }
 

@@ -16,8 +16,8 @@ namespace sedge::gateway::mqtt {
 
 class MqttFeeds {
   public:
-    MqttFeeds(EngineContext& context, MeshView& mesh, LogTail& sessions)
-        : context_(context), mesh_(mesh), sessions_(sessions), cache_(context) {}
+    MqttFeeds(EngineContext& context, MeshView& mesh, RecordNames& names, LogTail& sessions)
+        : context_(context), mesh_(mesh), names_(names), sessions_(sessions), cache_(context) {}
 
     FilterIndex& index() { return index_; }
     const Routes& routes() const { return mesh_.routes(); }
@@ -46,6 +46,7 @@ class MqttFeeds {
 
     EngineContext& context_;
     MeshView& mesh_;
+    RecordNames& names_;
     LogTail& sessions_;
     std::set<TaskNumber> awaiting_progress_;
     std::uint64_t seams_known_from_ = UINT64_MAX;  // a version of the routes

@@ -11,10 +11,11 @@ constexpr std::uint32_t kLiveWaitMs = 5'000;
 
 }  // namespace
 
-TopicFeed::TopicFeed(EngineContext& context, MeshView& mesh, LogTail& sessions, MappedTopic& topic, ChunkCache& cache,
-                     OnLive on_live, std::function<void()> on_rewound)
+TopicFeed::TopicFeed(EngineContext& context, MeshView& mesh, RecordNames& names, LogTail& sessions, MappedTopic& topic,
+                     ChunkCache& cache, OnLive on_live, std::function<void()> on_rewound)
     : context_(context),
       mesh_(mesh),
+      names_(names),
       sessions_(sessions),
       topic_(topic),
       cache_(cache),
@@ -149,33 +150,18 @@ bool TopicFeed::may_release(Held& held) {
     held.needs_lookup = held.needs_lookup && !topic_.is_current(held.lookup);
     if (held.sync && !(mesh_.sessions_topic().need() && sessions_.has_stable_sync(*held.sync))) return false;
     has_synced_ = has_synced_ || held.sync;
-    return !held.needs_lookup;
+    return !held.needs_lookup && names_.knows_writers(topic_, held.chunk);
 }
 
 RecordChunk TopicFeed::release(const Partition& partition, std::unique_ptr<Held> held) {
     RecordChunk chunk = std::move(held->chunk);
-    std::uint64_t offset = 0;
-    std::string hidden;
-    const Routes::IsBefore is_before = [&](const std::vector<TopicOffsets>& ends) {
-        return offset < offset_in(ends, partition.index).value_or(0);
-    };
-    const auto name_of = [&](const ChunkRecord& record) {
-        offset = record.offset;
+    for (const ChunkRecord& record : chunk.records_from(0)) {
         if (record.message.qos == QoS::at_most_once) topic_.on_offered(record.message.record.timestamp_ms);
-        auto renamed = mesh_.name_of_foreign(topic_, record.message.topic, is_before);
-        if (renamed != "" && hidden.empty() && mesh_.was_mapped(topic_, record.message.topic))
-            hidden = record.message.topic;
-        return renamed;
-    };
-    if (chunk.rename(name_of) > 0) {
+    }
+    if (names_.name(topic_, partition.index, chunk) > 0) {
         context_.environment.on_problem(
             MqttProblem::skipped_records, 0,
             "subscribers skip records of the topic '" + name() + "' whose MQTT topic a rule maps to another topic");
-    }
-    if (!hidden.empty()) {
-        context_.report_gap("subscribers of '" + std::string(excerpt(hidden)) +
-                            "' do not get its records in the topic '" + name() +
-                            "', because the rules now map it to '" + mesh_.topic_of(hidden).name() + "'");
     }
     if (chunk.is_gap() && chunk.end() > own_start(partition.index)) {
         context_.report_gap("subscribers skip the offsets " + std::to_string(chunk.begin()) + " to " +

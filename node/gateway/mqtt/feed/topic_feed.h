@@ -18,6 +18,7 @@
 
 #include "node/gateway/mqtt/base/log_history.h"
 #include "node/gateway/mqtt/base/mesh_view.h"
+#include "node/gateway/mqtt/base/record_names.h"
 #include "node/gateway/mqtt/feed/chunk_cache.h"
 #include "node/gateway/mqtt/feed/ends_finder.h"
 #include "node/gateway/mqtt/store/log_tail.h"
@@ -29,8 +30,8 @@ class TopicFeed {
     using OnLive = std::function<void(TopicFeed&, std::uint32_t partition, const RecordChunk&)>;
 
     // `on_rewound`: a log has lost records that were read. Each reader must fit its cursors before further ones come.
-    TopicFeed(EngineContext& context, MeshView& mesh, LogTail& sessions, MappedTopic& topic, ChunkCache& cache,
-              OnLive on_live, std::function<void()> on_rewound);
+    TopicFeed(EngineContext& context, MeshView& mesh, RecordNames& names, LogTail& sessions, MappedTopic& topic,
+              ChunkCache& cache, OnLive on_live, std::function<void()> on_rewound);
 
     const std::string& name() const { return topic_.name(); }
     // Whether the topic is known, which all that follows requires, except request_ends(). A task may wait() for it.
@@ -138,6 +139,7 @@ class TopicFeed {
 
     EngineContext& context_;
     MeshView& mesh_;
+    RecordNames& names_;
     LogTail& sessions_;
     MappedTopic& topic_;
     ChunkCache& cache_;

@@ -1,4 +1,5 @@
 #include "node/gateway/mqtt/layout/ends_survey.h"
+#include "schema/topics/topic_settings.h"
 
 #include <algorithm>
 
@@ -51,6 +52,7 @@ void EndsSurvey::on_described(Topic& topic, const Reply& reply) {
     const TopicAncestors ancestors = ancestors_of(info);
     if (tag_of(info.id) != topic.id_tag) topic.ends.clear();
     topic.is_described = true;
+    topic.stamps_writer = is_turned_on(info, "stamp_writer");
     topic.id_tag = tag_of(info.id);
     topic.tag = tag_of(info.id, ancestors);
     topic.ends.resize(info.partitions.size());
@@ -82,6 +84,14 @@ std::vector<TopicOffsets> EndsSurvey::ends() const {
         if (topic.ends.empty()) continue;
         TopicOffsets& ends = all.emplace_back(TopicOffsets{topic.name, topic.tag});
         for (const std::optional<std::uint64_t>& end : topic.ends) ends.offsets.push_back(end.value_or(0));
+    }
+    return all;
+}
+
+std::vector<std::string> EndsSurvey::stamped() const {
+    std::vector<std::string> all;
+    for (const Topic& topic : topics_) {
+        if (topic.stamps_writer) all.push_back(topic.name);
     }
     return all;
 }

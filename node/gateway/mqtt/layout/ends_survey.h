@@ -24,11 +24,13 @@ class EndsSurvey {
     // Both leave out the topics that do not exist.
     std::vector<TopicOffsets> ends() const;
     std::vector<TopicWidth> widths() const;
+    // Those with stamp_writer.
+    std::vector<std::string> stamped() const;
 
   private:
     struct Topic {
         std::string name;
-        bool is_described = false;
+        bool is_described = false, stamps_writer = false;
         std::uint64_t id_tag = 0, tag = 0;
         std::vector<std::optional<std::uint64_t>> ends{};
         std::vector<std::uint64_t> restored_ends{};

@@ -142,7 +142,8 @@ void LayoutMover::end_move(Attempt& attempt, const EndsSurvey& survey) {
     LayoutWriter::Seams seams;
     for (const MovePlan::Change& each : attempt.plan.changes) {
         const Routes::Rules& former = each.is_first && !has_default ? each.rules : each.former;
-        seams.emplace_back(each.writer, Seam{context_.wall_ms(), former, each.rules, ends, context_.moment()});
+        seams.emplace_back(each.writer,
+                           Seam{context_.wall_ms(), former, each.rules, ends, context_.moment(), survey.stamped()});
     }
     attempt.step = Step::ending;
     append(std::move(layout), std::move(seams));
