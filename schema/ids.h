@@ -12,7 +12,7 @@
 
 namespace sedge {
 
-// A topic's identity: 128 random bits, made when the topic is made. A name is only a pointer to it, and a topic
+// A topic's identity: 128 bits, at least 96 of them random, made when the topic is made. A name is only a pointer to it, and a topic
 // that is deleted and made again shares nothing with the old one.
 struct TopicId {
     std::array<std::uint8_t, 16> bytes{};

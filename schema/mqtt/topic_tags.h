@@ -8,8 +8,10 @@
 #include <string_view>
 
 #include "schema/mqtt/session_record.h"
+#include "schema/record_batch.h"
 #include "schema/topics/topic_ancestors.h"
 #include "schema/util/little_endian.h"
+#include "schema/util/quantity.h"
 
 namespace sedge::mqtt {
 
@@ -21,6 +23,20 @@ inline std::uint64_t tag_of(const TopicId& id) { return load_le<std::uint64_t>(s
 
 inline std::string stored_in(std::string_view topic, std::uint64_t tag) {
     return std::string(topic) + "/" + std::to_string(tag);
+}
+
+struct StoredIn {
+    std::string_view topic;
+    std::uint64_t tag = 0;
+};
+
+// Of a retained message; nothing without a valid kStoredInHeader.
+inline std::optional<StoredIn> stored_in_of(const RecordView& copy) {
+    const auto header = std::ranges::find(copy.headers, kStoredInHeader, &RecordHeader::name);
+    const std::string_view text = header == copy.headers.end() ? std::string_view() : as_text(header->value);
+    const std::size_t slash = text.find('/');
+    const auto tag = slash == std::string_view::npos ? std::nullopt : parse_whole_number(text.substr(slash + 1));
+    return tag ? std::optional(StoredIn{text.substr(0, slash), *tag}) : std::nullopt;
 }
 
 // The tag for offsets. It also changes when a restore fills an empty topic.

@@ -31,6 +31,7 @@ sedge_batch(gateway_far_systems node/gateway/far_systems)
 sedge_batch(gateway_kafka node/gateway/kafka)
 sedge_batch(gateway_mqtt node/gateway/mqtt)
 sedge_batch(gateway_mqtt_logs node/gateway/mqtt/feed node/gateway/mqtt/share)
+sedge_batch(gateway_mqtt_retained node/gateway/mqtt/retained)
 sedge_batch(gateway_mqtt_writes node/gateway/mqtt/layout node/gateway/mqtt/store)
 
 sedge_batch(io_loop node/io/*.cc node/io/gateway node/io/os node/io/quota)

@@ -14,6 +14,7 @@
 #include "node/core/planning/eligible_nodes.h"
 #include "node/core/topics/internal_topics.h"
 #include "schema/topics/mqtt_topics.h"
+#include "schema/topics/topic_level.h"
 #include "schema/topics/topic_settings.h"
 #include "schema/util/to_size.h"
 
@@ -245,6 +246,7 @@ TopicId TopicManager::draw_topic_id() {
     do {
         const std::uint64_t halves[2] = {random_.next(), random_.next()};
         std::memcpy(id.bytes.data(), halves, sizeof halves);
+        if (cluster_.feature_level() >= kFeatureLevel4) mark_as_level_4(id);
     } while (catalogue_.find(id) != nullptr);
     return id;
 }

@@ -33,12 +33,13 @@ struct MqttParts {
         services.shares.poll();
         services.figures.poll();
         if (services.context.tasks.has_ready()) return;  // their writes can join the same batches
-        services.bursts.poll();
         services.queues.poll();
         services.writer.poll();
         services.context.is_storing_down = services.queues.is_any_down();
         if (services.relay.has_notes() && !services.queues.holds_relayed()) services.relay.review_notes();
-        services.copies.poll();
+        services.retained_logs.poll();
+        services.keeper.poll();
+        services.sweep.poll();
         services.retained.poll();
         services.feeds.poll();
         services.names.poll();

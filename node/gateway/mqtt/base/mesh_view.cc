@@ -7,6 +7,7 @@
 #include "schema/keys/partition_counts.h"
 #include "schema/mqtt/topic_names.h"
 #include "schema/topics/partitioner.h"
+#include "schema/topics/topic_level.h"
 #include "schema/topics/topic_settings.h"
 
 namespace sedge::gateway::mqtt {
@@ -200,6 +201,7 @@ void MappedTopic::on_reply(const Reply& reply, bool is_from_voters) {
 void MappedTopic::on_described(const TopicInfo& info) {
     is_compacted_ = has_setting(info, "cleanup", [](const std::string& value) { return value != "delete"; });
     max_batch_bytes_ = max_batch_bytes_of(info);
+    is_of_level_4_ = sedge::is_of_level_4(info.id);
     stamps_writer_ = is_turned_on(info, "stamp_writer");
     partitions_ = static_cast<std::uint32_t>(info.partitions.size());
     if (std::exchange(id_tag_, tag_of(info.id)) != id_tag_) {
@@ -262,6 +264,14 @@ std::vector<MappedTopic*> MeshView::topics_of(const Routes::Rules& rules) {
         MappedTopic* topic = &follow(rule.topic);
         if (std::ranges::count(topics, topic) == 0) topics.push_back(topic);
     }
+    return topics;
+}
+
+std::vector<MappedTopic*> MeshView::existing_topics() {
+    Routes::Rules all = routes_.rules();
+    for (const Routes::Rules& rules : routes_.other_rules()) all.insert(all.end(), rules.begin(), rules.end());
+    std::vector<MappedTopic*> topics = topics_of(all);
+    std::erase_if(topics, [](const MappedTopic* topic) { return !topic->exists(); });
     return topics;
 }
 
@@ -351,6 +361,12 @@ std::uint64_t MeshView::dead_for_ms(std::string_view node, std::uint64_t not_bef
 
 std::size_t MeshView::rank() const {
     return static_cast<std::size_t>(std::ranges::lower_bound(living_, context_.options.node_name) - living_.begin());
+}
+
+bool MeshView::is_first_writer() const {
+    const auto first =
+        std::ranges::find_if(living_, [this](const std::string& node) { return possible_writers_.contains(node); });
+    return knows_members() && (first == living_.end() || *first >= context_.options.node_name);
 }
 
 void MeshView::follow_seams() {

@@ -73,6 +73,8 @@ class MappedTopic {
     std::uint32_t written_partitions() const { return written_partitions_; }
     void set_written_partitions(std::uint32_t count) { written_partitions_ = count; }
     std::uint32_t partition_of(const RecordView& record) const { return partition_among(record, written_partitions_); }
+    // None of its own records was stored below feature level 4.
+    bool is_of_level_4() const { return is_of_level_4_; }
     bool is_compacted() const { return is_compacted_; }
     std::size_t max_batch_bytes() const { return max_batch_bytes_; }
     bool stamps_writer() const { return stamps_writer_; }
@@ -117,7 +119,7 @@ class MappedTopic {
     std::uint64_t needed_since_ms_ = 0;
     bool is_written_ = true, was_empty_ = false, has_raised_limit_ = false, stamps_writer_ = false;
     bool may_create_ = false, is_compacted_ = false;
-    bool awaits_voters_ = false;
+    bool awaits_voters_ = false, is_of_level_4_ = false;
     std::optional<std::uint64_t> seen_id_tag_;
     std::set<std::uint64_t> named_tags_;
     std::size_t awaited_partitions_ = 0;
@@ -143,6 +145,8 @@ class MeshView {
     MappedTopic& follow(std::string_view name);
     // Those that the rules name, with the default one.
     std::vector<MappedTopic*> topics_of(const Routes::Rules& rules);
+    // Those of all rules in the seams, as far as they exist.
+    std::vector<MappedTopic*> existing_topics();
     // Where this node puts a message.
     MappedTopic& topic_of(std::string_view mqtt_topic);
     // The topics that may hold a message for this filter: under this node's rules, and under any.
@@ -177,6 +181,8 @@ class MeshView {
     bool is_alive(std::string_view node) const;
     // This node's place among the living nodes, from 0.
     std::size_t rank() const;
+    // Whether no living node with an MQTT port comes before this one.
+    bool is_first_writer() const;
 
     // Takes note of the topics in new seams. No subscriber may act on those before.
     void follow_seams();

@@ -14,7 +14,6 @@ namespace {
 
 constexpr std::string_view kHeaderPrefix = "mqtt.";
 constexpr std::string_view kQosHeader = "mqtt.qos";
-constexpr std::string_view kRetainHeader = "mqtt.retain";
 constexpr std::string_view kNoLocalHeader = "mqtt.no_local";
 constexpr std::string_view kExpiryHeader = "mqtt.message_expiry";
 constexpr std::string_view kFormatHeader = "mqtt.payload_format";

@@ -13,6 +13,7 @@
 
 #include "node/gateway/mqtt/codec/packets.h"
 #include "schema/mqtt/packed_record.h"
+#include "schema/mqtt/retained_record.h"
 #include "schema/record_batch.h"
 
 namespace sedge::gateway::mqtt {

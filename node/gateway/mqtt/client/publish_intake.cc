@@ -108,8 +108,6 @@ bool PublishIntake::handle_repeat(PacketId id) {
     });
 }
 
-// The retained copy is stored first. A new subscriber looks up the topic's end and then the retained messages, and so
-// gets the message in at least one of the two ways.
 Handling PublishIntake::store(const Publish& publish, MappedTopic& topic, const RecordView& record) {
     SessionServices& services = core_.services;
     Pending pending{{}, {}, publish.id, publish.qos};
@@ -154,18 +152,33 @@ Handling PublishIntake::enqueue(const Publish& publish, MappedTopic& topic, cons
         core_.source = services.sources.add(core_.lease->id(), core_.terms.user, core_.rights, core_.lease->ballot());
     core_.source->follow(core_.lease->needs());
     if (copies != nullptr) {
-        RecordView copy = core_.may_retain(record) ? as_retained(record) : as_cleared(record);
-        const std::string place = stored_in(topic.name(), topic.id_tag()),
-                          burst = services.bursts.header_for(publish.topic);
-        if (copy.value) copy.headers.push_back({kStoredInHeader, as_bytes(place)});
-        if (!burst.empty()) copy.headers.push_back({kBurstHeader, as_bytes(burst)});
-        pending.retained = copies->add(copy, core_.source, core_.task.number(), nullptr);
+        queue_retained(queue, *copies, record, pending);
+    } else {
+        queue_record(queue, record, pending);
     }
-    pending.stored = services.context.options.delivers_early
-                         ? queue_numbered(queue, topic, record, pending.retained.batch)
-                         : queue.add(record, core_.source, core_.task.number(), pending.retained.batch);
-    if (copies != nullptr) services.bursts.on_queued(publish.topic, pending.stored.batch);
     return Handling::done;
+}
+
+bool PublishIntake::queue_record(PartitionQueue& queue, const RecordView& record, Pending& pending) {
+    pending.stored = core_.context().options.delivers_early
+                         ? queue_numbered(queue, queue.topic(), record, pending.retained.batch)
+                         : queue.add(record, core_.source, core_.task.number(), pending.retained.batch);
+    return core_.source->note_name(as_text(record.key.value_or(ByteView())), pending.stored.batch);
+}
+
+// The record and its copy leave together. But no copy may be stored before an earlier record of its MQTT topic, which
+// would follow it to a new subscriber. And a record that may not count by itself waits for its copy.
+void PublishIntake::queue_retained(PartitionQueue& queue, PartitionQueue& copies, const RecordView& record,
+                                   Pending& pending) {
+    const MappedTopic& topic = queue.topic();
+    const RetainedPlace place = core_.services.retained.bound_in(topic, queue.partition());
+    const RetainedCopy copy(core_.may_retain(record) ? record : as_cleared(record), topic.name(), topic.id_tag(),
+                            place);
+    const bool follows_unstored = place.is_known() && queue_record(queue, record, pending);
+    pending.retained = follows_unstored ? core_.services.queues.add_behind(pending.stored, copies, copy.record(),
+                                                                           core_.source, core_.task.number())
+                                        : copies.add(copy.record(), core_.source, core_.task.number(), nullptr);
+    if (!place.is_known()) queue_record(queue, record, pending);
 }
 
 PublishTicket PublishIntake::queue_numbered(PartitionQueue& queue, const MappedTopic& topic, RecordView record,
@@ -232,7 +245,7 @@ void PublishIntake::on_staged_done(PacketId id, Reason reason) {
 
 void PublishIntake::advance() {
     auto each = pending_.begin();
-    for (; each != pending_.end() && !each->is_staged && (!each->stored.batch || each->stored.batch->is_done); ++each) {
+    for (; each != pending_.end() && each->is_done(); ++each) {
         Reason reason = each->stored.batch ? each->stored.reason() : each->reason;
         if (each->retained.batch && is_failure(each->retained.reason())) reason = each->retained.reason();
         if (each->qos != QoS::at_most_once) acknowledge(*each, reason);

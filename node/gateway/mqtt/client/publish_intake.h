@@ -47,6 +47,11 @@ class PublishIntake {
         QoS qos = QoS::at_most_once;
         Reason reason = Reason::success;
         bool is_staged = false;
+
+        bool is_done() const {
+            return !is_staged && (!stored.batch || stored.batch->is_done) &&
+                   (!retained.batch || retained.batch->is_done);
+        }
     };
 
     bool resolve_alias(Publish& publish);
@@ -54,6 +59,9 @@ class PublishIntake {
     bool handle_repeat(PacketId id);
     Handling store(const Publish& publish, MappedTopic& topic, const RecordView& record);
     Handling enqueue(const Publish& publish, MappedTopic& topic, const RecordView& record, Pending& pending);
+    // True if an earlier record of the client with the same MQTT topic may not be stored yet.
+    bool queue_record(PartitionQueue& queue, const RecordView& record, Pending& pending);
+    void queue_retained(PartitionQueue& queue, PartitionQueue& copies, const RecordView& record, Pending& pending);
     PublishTicket queue_numbered(PartitionQueue& queue, const MappedTopic& topic, RecordView record,
                                  const OutcomeRef& after);
     Handling relay_only(const RecordView& record);

@@ -11,11 +11,11 @@
 #include "node/gateway/mqtt/client/client_wire.h"
 #include "node/gateway/mqtt/feed/system_topics.h"
 #include "node/gateway/mqtt/layout/layout_mover.h"
+#include "node/gateway/mqtt/retained/retained_keeper.h"
+#include "node/gateway/mqtt/retained/retained_store.h"
+#include "node/gateway/mqtt/retained/retained_sweep.h"
 #include "node/gateway/mqtt/share/share_planner.h"
-#include "node/gateway/mqtt/store/copied_retained.h"
 #include "node/gateway/mqtt/store/publish_queues.h"
-#include "node/gateway/mqtt/store/retained_bursts.h"
-#include "node/gateway/mqtt/store/retained_store.h"
 #include "node/gateway/mqtt/store/session_owners.h"
 
 namespace sedge::gateway::mqtt {
@@ -31,12 +31,14 @@ struct SessionServices {
     RightsDirectory rights{context};
     RecordNames names{context, mesh, rights};
     RetainedStore retained{context, mesh};
-    CopiedRetained copies{context, mesh, retained};
+    RetainedSweep sweep{context, mesh, retained};
     SessionTable table{context, mesh};
+    RetainedLogs retained_logs{{context, mesh, names, table.tail(), retained}};
+    RetainedKeeper keeper{context, mesh, retained, retained_logs};
     Placement placement{context, mesh, table};
     LayoutMover layout{context, mesh, table, placement};
     PublishSources sources{context, table};
-    SessionWriter writer{context, mesh, table, placement, sources};
+    SessionWriter writer{context, mesh, table, placement, sources, retained};
     SessionOwners owners{context, table};
     MqttFeeds feeds{context, mesh, names, table.tail()};
     LocalRelay relay{context, mesh, feeds, retained};
@@ -45,7 +47,6 @@ struct SessionServices {
         context, table, placement,
         [this](const RecordView& record, std::uint64_t sent_after_ms) { relay.on_stranded(record, sent_after_ms); },
         [this](const RecordView& record) { feeds.on_requeued(MqttMessage(record)); }};
-    RetainedBursts bursts{context, mesh.retained_topic(), queues};
     SharePlanner shares{context, mesh, writer, feeds, relay};
     RecordMaker records;
 };

@@ -212,7 +212,7 @@ bool SessionDelivery::repeat_retained(const InFlightMessage& stored) {
 bool SessionDelivery::send_retained(const SubscriptionSet::Scan& scan, std::size_t& steps) {
     const auto& [filter, subscription] = *scan.subscription;
     std::string from = subscription.retained_from.value_or("");
-    while (const auto message = core_.services.retained.next(filter, from, steps, scan.cut->retained_end())) {
+    while (const auto message = core_.services.retained.next(filter, from, steps, scan.cut->horizon())) {
         const DeliveryTerms terms = terms_of_one(subscription, *message, true);
         const bool is_own = subscription.no_local && message->no_local_id == core_.client_id();
         if (!is_own && may_read_retained(*message)) {

@@ -340,9 +340,11 @@ SubscriptionSet::Scan* SubscriptionSet::next_scan() {
     std::vector<TopicFeed*> feeds;
     for (auto each = scans_.begin(); each != scans_.end() && !each->cut; ++each)
         services.feeds.add_feeds_of(each->subscription->first, feeds);
-    const auto cut = std::make_shared<RetainedCut>(services.context, services.retained, services.copies,
+    const auto cut = std::make_shared<RetainedCut>(services.context, services.retained, services.retained_logs,
                                                    std::move(feeds), std::vector<TopicOffsets>());
-    if (!core_.is_persistent() && services.retained.need() && !reader()->is_fitted()) cut->give_up();
+    if (!core_.is_persistent() && services.retained.need() &&
+        (!reader()->is_fitted() || !services.retained.tail().in_touch_since_ms()))
+        cut->give_up();
     for (auto each = scans_.begin(); each != scans_.end() && !each->cut; ++each) each->cut = cut;
     return &scans_.front();
 }

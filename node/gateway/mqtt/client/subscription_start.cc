@@ -9,7 +9,9 @@ namespace sedge::gateway::mqtt {
 SubscriptionStart::Outcome SubscriptionStart::advance(const std::vector<std::string_view>& filters,
                                                       const std::vector<std::string_view>& retaining) {
     SessionServices& services = core_.services;
-    const Outcome open = !has_matches_ && services.context.now_ms() >= deadline_ms_ ? Outcome::late : Outcome::pending;
+    const Outcome open = services.context.now_ms() >= deadline_ms_ + (has_matches_ ? kSessionOutageMs : 0)
+                             ? Outcome::late
+                             : Outcome::pending;
     const Outcome found = has_read_seams() ? Outcome::found : Outcome::pending;
     if (!retaining.empty()) services.retained.need();
     std::vector<TopicFeed*> feeds;
@@ -17,14 +19,14 @@ SubscriptionStart::Outcome SubscriptionStart::advance(const std::vector<std::str
     if (!services.layout.is_ready() || !has_ends(feeds) || !ends_ || !services.feeds.knows_seams()) return open;
     if (retaining.empty()) return found;
     if (!cut_)
-        cut_ = std::make_shared<RetainedCut>(services.context, services.retained, services.copies, std::move(feeds),
-                                             ends_->offsets());
+        cut_ = std::make_shared<RetainedCut>(services.context, services.retained, services.retained_logs,
+                                             std::move(feeds), ends_->offsets());
     if (!cut_->has_synced(core_.task)) return open;
-    has_matches_ = has_matches_ || std::ranges::any_of(retaining, [this](std::string_view filter) {
-                       return may_have_retained(filter);
-                   });
+    has_matches_ =
+        has_matches_ || !cut_->has_read_logs() ||
+        std::ranges::any_of(retaining, [this](std::string_view filter) { return may_have_retained(filter); });
     if (!has_matches_) cut_.reset();
-    return !cut_ || cut_->is_done(core_.task) ? found : Outcome::pending;
+    return !cut_ || cut_->has_ends(core_.task) ? found : open;
 }
 
 // A reader begins a topic that it hears of later at that topic's seam, which must not be older than the subscription.
@@ -54,7 +56,7 @@ bool SubscriptionStart::may_have_retained(std::string_view filter) const {
     constexpr std::size_t kProbeSteps = 64;
     std::string from;
     std::size_t steps = kProbeSteps;
-    return core_.services.retained.next(filter, from, steps, UINT64_MAX) || steps == 0;
+    return core_.services.retained.next(filter, from, steps, {}) || steps == 0;
 }
 
 }  // namespace sedge::gateway::mqtt

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "node/gateway/mqtt/client/session_core.h"
-#include "node/gateway/mqtt/feed/retained_cut.h"
+#include "node/gateway/mqtt/retained/retained_cut.h"
 
 namespace sedge::gateway::mqtt {
 

@@ -41,12 +41,8 @@ void MqttFeeds::dispatch(TopicFeed& feed, std::uint32_t partition, const RecordC
 }
 
 std::vector<TopicFeed*> MqttFeeds::existing() {
-    Routes::Rules all = routes().rules();
-    for (const Routes::Rules& rules : routes().other_rules()) all.insert(all.end(), rules.begin(), rules.end());
     std::vector<TopicFeed*> list;
-    for (const MappedTopic* topic : mesh_.topics_of(all)) {
-        if (topic->exists()) list.push_back(find(topic->name()));
-    }
+    for (const MappedTopic* topic : mesh_.existing_topics()) list.push_back(find(topic->name()));
     return list;
 }
 

@@ -12,7 +12,7 @@
 
 #include "node/gateway/mqtt/feed/feed_reader.h"
 #include "node/gateway/mqtt/feed/feeds.h"
-#include "node/gateway/mqtt/store/retained_store.h"
+#include "node/gateway/mqtt/retained/retained_store.h"
 
 namespace sedge::gateway::mqtt {
 

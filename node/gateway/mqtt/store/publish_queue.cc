@@ -43,14 +43,11 @@ PublishTicket PartitionQueue::add(const RecordView& record, const std::shared_pt
                                   TaskNumber waiter, const OutcomeRef& after) {
     Entry& entry = entry_with_room(record);
     if (!entry.outcome || entry.outcome->is_done) entry.outcome = std::make_shared<PublishOutcome>();
-    PublishOutcome& outcome = *entry.outcome;
-    if (outcome.waiters.empty() || outcome.waiters.back() != waiter) outcome.waiters.push_back(waiter);
-    ++outcome.unsettled;
-    if (source) source->on_queued();
-    RecordRun run{source, entry.outcome, after, outcome.records++};
+    RecordRun run = begin_run(source, entry.outcome, waiter);
+    run.after = after;
     if (is_down_) run.relayed_at = table_.tail().position();
     append(entry, record, std::move(run));
-    return {entry.outcome, outcome.records - 1};
+    return {entry.outcome, entry.outcome->records - 1};
 }
 
 void PartitionQueue::insert(const RecordView& record, RecordRun run) {

@@ -19,8 +19,33 @@ PartitionQueue& PublishQueues::queue_for(MappedTopic& topic, const RecordView& r
     return queue_at({&topic, topic.partition_of(record)});
 }
 
+PublishTicket PublishQueues::add_behind(const PublishTicket& record, PartitionQueue& queue, const RecordView& copy,
+                                        const std::shared_ptr<PublishSource>& source, TaskNumber waiter) {
+    auto group = std::ranges::find(waiting_, record.batch, &WaitingCopies::records);
+    if (group == waiting_.end()) group = waiting_.insert(group, {record.batch, &queue});
+    group->copies.push_back({record.position, pack_record(copy), begin_run(source, group->outcome, waiter)});
+    context_.memory.queued_bytes += group->copies.back().packed.size();
+    return {group->outcome, group->outcome->records - 1};
+}
+
+void PublishQueues::queue_waiting_copies() {
+    waiting_.remove_if([this](WaitingCopies& group) {
+        if (!group.records->is_done) return false;
+        for (WaitingCopy& each : group.copies) {
+            context_.memory.queued_bytes -= each.packed.size();
+            if (const Reason reason = PublishTicket{group.records, each.position}.reason(); is_failure(reason)) {
+                each.run.settle(1, reason, context_.tasks);
+            } else {
+                group.queue->insert(as_retained(unpack_record(each.packed).value_or(RecordView())),
+                                    std::move(each.run));
+            }
+        }
+        return true;
+    });
+}
+
 bool PublishQueues::empty() const {
-    return std::ranges::all_of(queues_, [](const auto& each) { return each.second.empty(); });
+    return waiting_.empty() && std::ranges::all_of(queues_, [](const auto& each) { return each.second.empty(); });
 }
 
 bool PublishQueues::is_any_down() const {
@@ -39,6 +64,7 @@ std::uint64_t PublishQueues::oldest_batch_ms() const {
 
 // An MQTT topic's records all lie in one queue, and join the next one before any newer record does.
 void PublishQueues::follow_layout() {
+    queue_waiting_copies();  // before any newer copy
     if (placement_.is_adopted()) return;
     bool can_release = true;
     for (auto& [place, queue] : queues_) can_release = queue.can_release_moved() && can_release;

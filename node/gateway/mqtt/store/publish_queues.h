@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <list>
 #include <map>
 #include <string_view>
 #include <utility>
@@ -26,6 +27,9 @@ class PublishQueues {
 
     // Requires topic.is_known().
     PartitionQueue& queue_for(MappedTopic& topic, const RecordView& record);
+    // Like PartitionQueue::add(), but the copy joins the queue only when its record is stored, and holds up no other.
+    PublishTicket add_behind(const PublishTicket& record, PartitionQueue& queue, const RecordView& copy,
+                             const std::shared_ptr<PublishSource>& source, TaskNumber waiter);
     bool empty() const;
     bool is_any_down() const;
     bool holds_relayed() const;
@@ -37,6 +41,19 @@ class PublishQueues {
     void poll();
 
   private:
+    struct WaitingCopy {
+        std::uint32_t position = 0;  // of its record
+        Buffer packed;
+        RecordRun run;
+    };
+    struct WaitingCopies {
+        OutcomeRef records;
+        PartitionQueue* queue = nullptr;
+        std::shared_ptr<PublishOutcome> outcome = std::make_shared<PublishOutcome>();
+        std::vector<WaitingCopy> copies{};
+    };
+
+    void queue_waiting_copies();
     PartitionQueue& queue_at(Placement::Place place);
     void requeue(PartitionQueue::Moved& moved);
 
@@ -46,6 +63,7 @@ class PublishQueues {
     const OnStranded on_stranded_;
     const OnMoved on_moved_;
     std::map<std::pair<std::string_view, std::uint32_t>, PartitionQueue> queues_;
+    std::list<WaitingCopies> waiting_;
 };
 
 }  // namespace sedge::gateway::mqtt

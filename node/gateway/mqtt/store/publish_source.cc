@@ -1,4 +1,5 @@
 #include "node/gateway/mqtt/store/publish_source.h"
+#include "node/gateway/mqtt/store/queued_batch.h"
 
 #include <cassert>
 #include <utility>
@@ -13,10 +14,24 @@ PublishSource::~PublishSource() {
     if (!is_outdated()) all_.sources_.erase(id_);
 }
 
+bool PublishSource::note_name(std::string_view name, const OutcomeRef& outcome) {
+    auto own = std::ranges::find(names_, outcome, &QueuedNames::outcome);
+    if (own == names_.end()) {
+        std::erase_if(names_, [](const QueuedNames& each) { return each.outcome->is_done; });
+        own = names_.insert(names_.end(), {outcome});
+    }
+    const std::size_t bit = std::hash<std::string_view>()(name) % own->hashes.size();
+    const bool may_follow = std::ranges::any_of(
+        names_, [bit](const QueuedNames& each) { return each.hashes[bit] && !each.outcome->is_done; });
+    own->hashes[bit] = true;
+    return may_follow;
+}
+
 void PublishSource::on_settled(std::size_t records) {
     assert(records <= unstored_);
     unstored_ -= records;
     if (unstored_ != 0) return;
+    names_.clear();
     ballots_.erase(ballots_.begin(), ballots_.end() - 1);
     if (is_awaited_) all_.context_.tasks.wake_waiting();
     is_awaited_ = false;

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <algorithm>
+#include <bitset>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -19,6 +20,7 @@
 namespace sedge::gateway::mqtt {
 
 class PublishSources;
+struct PublishOutcome;
 
 class PublishSource : public std::enable_shared_from_this<PublishSource> {
   public:
@@ -42,15 +44,23 @@ class PublishSource : public std::enable_shared_from_this<PublishSource> {
 
     void on_queued() { ++unstored_; }
     void on_settled(std::size_t records);
+    // Notes the MQTT topic of a queued record. False if each earlier record of the source with that topic has its
+    // outcome.
+    bool note_name(std::string_view name, const std::shared_ptr<const PublishOutcome>& outcome);
 
   private:
     friend class PublishSources;
+    struct QueuedNames {
+        std::shared_ptr<const PublishOutcome> outcome;
+        std::bitset<256> hashes{};
+    };
 
     PublishSources& all_;
     const std::string id_, user_;
     const std::shared_ptr<const UserRights> rights_;
     std::vector<SessionBallot> ballots_;  // of this node's leases since its oldest queued record, rising in time
     std::uint64_t valid_to_ = UINT64_MAX, needs_ = 0;
+    std::vector<QueuedNames> names_;
     std::size_t unstored_ = 0;
     bool is_dropped_ = false, is_awaited_ = false;
 };

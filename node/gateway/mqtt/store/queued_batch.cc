@@ -4,6 +4,14 @@
 
 namespace sedge::gateway::mqtt {
 
+RecordRun begin_run(const std::shared_ptr<PublishSource>& source, const std::shared_ptr<PublishOutcome>& outcome,
+                    TaskNumber waiter) {
+    if (outcome->waiters.empty() || outcome->waiters.back() != waiter) outcome->waiters.push_back(waiter);
+    ++outcome->unsettled;
+    if (source) source->on_queued();
+    return {source, outcome, nullptr, outcome->records++};
+}
+
 void RecordRun::settle(std::uint32_t count, Reason reason, TaskQueue& tasks) {
     assert(count <= records && count <= outcome->unsettled);
     for (std::uint32_t i = 0; reason != Reason::success && i < count; ++i)

@@ -49,6 +49,10 @@ struct RecordRun {
     void settle(std::uint32_t count, Reason reason, TaskQueue& tasks);
 };
 
+// Counts a further record in the outcome and at its source.
+RecordRun begin_run(const std::shared_ptr<PublishSource>& source, const std::shared_ptr<PublishOutcome>& outcome,
+                    TaskNumber waiter);
+
 class QueuedBatch {
   public:
     // Gets each record with a run that holds only it, and may change both. False takes the record out of the batch,

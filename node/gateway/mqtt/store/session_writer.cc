@@ -56,12 +56,13 @@ void SessionLease::stage(StagedMessage message) {
 // --- The leases ---
 
 SessionWriter::SessionWriter(EngineContext& context, MeshView& mesh, SessionTable& table, const Placement& placement,
-                             PublishSources& sources)
+                             PublishSources& sources, const RetainedStore& retained)
     : context_(context),
       mesh_(mesh),
       table_(table),
       placement_(placement),
       sources_(sources),
+      retained_(retained),
       transactions_(context),
       fence_(table, placement),
       call_(context.channel) {
@@ -180,7 +181,7 @@ void SessionWriter::start_round() {
                (!skips_suspects || lease.staged_pause_ms_ == 0) && context_.is_due(lease.staged_due_ms_) &&
                transactions_.need();
     };
-    WriteRound& round = round_.emplace(context_, mesh_, table_, placement_, marks_, max_items_);
+    WriteRound& round = round_.emplace(context_, mesh_, table_, placement_, retained_, marks_, max_items_);
     round_layout_ = placement_.layout().version;
     std::erase_if(listed_, [&](const std::shared_ptr<SessionLease>& lease) {
         if (!lease->is_fenced_) {

@@ -32,7 +32,7 @@ namespace sedge::gateway::mqtt {
 class SessionWriter {
   public:
     SessionWriter(EngineContext& context, MeshView& mesh, SessionTable& table, const Placement& placement,
-                  PublishSources& sources);
+                  PublishSources& sources, const RetainedStore& retained);
 
     SessionTable& table() { return table_; }
     // This node's lease on a session; nullptr if it has none.
@@ -79,6 +79,7 @@ class SessionWriter {
     SessionTable& table_;
     const Placement& placement_;
     PublishSources& sources_;
+    const RetainedStore& retained_;
     WriteRound::Marks marks_;
     NodeTransactions transactions_;
     FenceFollower fence_;

@@ -14,11 +14,12 @@ constexpr std::uint32_t kLeastDeltaBaseBytes = 2U << 10;
 }  // namespace
 
 WriteRound::WriteRound(EngineContext& context, MeshView& mesh, const SessionTable& table, const Placement& placement,
-                       Marks& marks, std::size_t max_items)
+                       const RetainedStore& retained, Marks& marks, std::size_t max_items)
     : context_(context),
       mesh_(mesh),
       table_(table),
       placement_(placement),
+      retained_(retained),
       marks_(marks),
       mark_(placement.mark()),
       max_items_(max_items) {
@@ -75,11 +76,10 @@ bool WriteRound::add_message(const StagedMessage& message) {
         headers.push_back({kSeamHeader, as_bytes("1")});
     builder.add(record.timestamp_ms, record.key, record.value, headers);
     if (message.retain) {
-        RecordView retained = message.is_kept ? as_retained(record) : as_cleared(record);
-        const std::string place = stored_in(message.topic->name(), message.topic->id_tag());
-        if (retained.value) retained.headers.push_back({kStoredInHeader, as_bytes(place)});
-        part_for(mesh_.retained_topic(), 0)
-            .builder.add(retained.timestamp_ms, retained.key, retained.value, retained.headers);
+        const MappedTopic& topic = *message.topic;
+        const RetainedCopy copy(message.is_kept ? record : as_cleared(record), topic.name(), topic.id_tag(),
+                                retained_.bound_in(topic, partition));
+        copy.add_to(part_for(mesh_.retained_topic(), 0).builder);
     }
     ++messages_;
     message_bytes_ += bytes;

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "node/gateway/mqtt/layout/placement.h"
+#include "node/gateway/mqtt/retained/retained_store.h"
 #include "node/gateway/mqtt/store/session_lease.h"
 #include "node/gateway/mqtt/store/session_table.h"
 
@@ -29,7 +30,7 @@ class WriteRound {
 
     // It takes at most `max_items` sessions, and as many messages.
     WriteRound(EngineContext& context, MeshView& mesh, const SessionTable& table, const Placement& placement,
-               Marks& marks, std::size_t max_items);
+               const RetainedStore& retained, Marks& marks, std::size_t max_items);
 
     bool is_full() const;
     // Adds the lease's record and, if asked, as many of its staged messages as fit. Requires !is_full().
@@ -68,6 +69,7 @@ class WriteRound {
     MeshView& mesh_;
     const SessionTable& table_;
     const Placement& placement_;
+    const RetainedStore& retained_;
     Marks& marks_;
     const std::uint64_t mark_;
     const std::size_t max_items_;

@@ -1,0 +1,122 @@
+#include "node/gateway/mqtt/retained/retained_keeper.h"
+
+#include <algorithm>
+
+#include "node/gateway/mqtt/base/engine_limits.h"
+
+namespace sedge::gateway::mqtt {
+namespace {
+
+constexpr std::size_t kKeeperBatchBytes = 256U << 10;
+constexpr std::uint64_t kCopiesEveryMs = 20;
+// The node of an MQTT publish writes the copy itself.
+constexpr std::uint64_t kOwnCopyMs = 3'000;
+// A checkpoint waits for another write from the second of these times on.
+constexpr std::uint64_t kSoonCheckpointMs = 2'000, kSharedCheckpointMs = 60'000, kLoneCheckpointMs = 600'000;
+constexpr std::uint64_t kSoonCheckpointRecords = 2'000;
+
+}  // namespace
+
+void RetainedKeeper::poll() {
+    if (call_.is_pending() || store_.tail().position() < written_to_ || !context_.is_due(retry_.due_ms())) return;
+    BatchBuilder batch;
+    if (logs_.is_ready() && logs_.is_keeper()) {
+        if (!store_.uncopied().empty() && context_.is_due(next_copies_ms_)) add_copies(batch);
+        if (context_.now_ms() >= next_checkpoints_ms_ || (awaits_other_write_ && context_.has_sent_batch))
+            add_checkpoints(batch);
+    }
+    if (!batch.empty() && store_.need()) write(batch);
+}
+
+// A value that the reader has met on its way may not be the last of its MQTT topic.
+void RetainedKeeper::add_copies(BatchBuilder& batch) {
+    for (const auto& [name, uncopied] : store_.uncopied()) {
+        const RetainedValue& value = uncopied.value;
+        const auto topic = logs_.topics().find(value.topic->name());
+        if (topic == logs_.topics().end() || value.place.partition >= topic->second.logs.size()) continue;
+        if (!topic->second.logs[value.place.partition].has_settled(value.place.point.offset)) continue;
+        const MqttMessage message = value.message();
+        const bool may_get_copy = (message.is_from_mqtt || !message.retain) && !message.is_copied;
+        if (may_get_copy && !context_.is_due(uncopied.since_ms + kOwnCopyMs)) continue;
+        if (!batch.empty() && batch.size_bytes() + value.packed.size() > kKeeperBatchBytes) return;
+        RetainedCopy(message.record, value.topic->name(), value.id_tag, value.place).add_to(batch);
+    }
+    next_copies_ms_ = context_.now_ms() + kCopiesEveryMs + store_.uncopied().size() / 100;
+}
+
+void RetainedKeeper::add_checkpoints(BatchBuilder& batch) {
+    next_checkpoints_ms_ = context_.now_ms() + kTickMs;
+    awaits_other_write_ = false;
+    for (const auto& [name, topic] : logs_.topics()) {
+        const std::optional<RetainedCheckpoint> next = checkpoint_for(topic);
+        const std::uint64_t delay_ms = next ? delay_ms_of(topic, *next) : kNeverMs;
+        if (!next || delay_ms == kNeverMs) {
+            behind_since_ms_.erase(name);
+            continue;
+        }
+        const std::uint64_t waited_ms =
+            context_.now_ms() - behind_since_ms_.try_emplace(name, context_.now_ms()).first->second;
+        const bool may_share = waited_ms >= kSharedCheckpointMs;
+        if (waited_ms < delay_ms && !(may_share && (context_.has_sent_batch || !batch.empty()))) {
+            awaits_other_write_ = awaits_other_write_ || may_share;
+        } else if (store_.need() && batch.size_bytes() < kKeeperBatchBytes) {
+            batch.add(context_.wall_ms(), as_bytes(std::string(kCheckpointKeyPrefix).append(name)),
+                      encode_checkpoint(*next));
+            behind_since_ms_.erase(name);
+        }
+    }
+}
+
+// It stays before each value that has no copy, so every node finds that.
+std::optional<RetainedCheckpoint> RetainedKeeper::checkpoint_for(const RetainedLogs::Topic& topic) const {
+    if (!std::ranges::all_of(topic.logs, &RetainedLog::has_begun)) return std::nullopt;
+    RetainedCheckpoint checkpoint{topic.tag, store_.tail().position()};
+    for (const RetainedLog& log : topic.logs) checkpoint.logs.push_back(log.read_to());
+    for (const auto& [name, uncopied] : store_.uncopied()) {
+        const RetainedPlace& place = uncopied.value.place;
+        if (uncopied.value.topic != topic.mapped || place.partition >= checkpoint.logs.size()) continue;
+        LogPoint& point = checkpoint.logs[place.partition].read_to;
+        point = std::min(point, place.point);
+    }
+    return checkpoint;
+}
+
+// A bound from before a seam makes the keeper write each copy again.
+std::uint64_t RetainedKeeper::delay_ms_of(const RetainedLogs::Topic& topic, const RetainedCheckpoint& next) const {
+    const RetainedCheckpoint* stored = store_.checkpoint_of(*topic.mapped);
+    std::uint64_t delay_ms = kNeverMs, records = 0;
+    for (std::uint32_t partition = 0; partition < next.logs.size(); ++partition) {
+        RetainedCheckpoint::Log before{{0, restored_end(topic.mapped->ancestors(), PartitionIndex{partition}).value},
+                                       topic.mapped->is_of_level_4() ? 0 : RetainedCheckpoint::kOnlyCopies};
+        if (stored != nullptr && partition < stored->logs.size()) before = stored->logs[partition];
+        const RetainedCheckpoint::Log& log = next.logs[partition];
+        if (log.counts_from < before.counts_from) return 0;
+        if (log.read_to <= before.read_to) continue;
+        const auto has_passed = [&](std::uint64_t end) {
+            return before.read_to.offset < end && end <= log.read_to.offset;
+        };
+        if (stored != nullptr && has_passed(topic.logs[partition].start())) return 0;
+        const bool has_passed_seam = std::ranges::any_of(mesh_.routes().seams(), [&](const Routes::StoredSeam& each) {
+            return has_passed(topic.mapped->end_in(each.seam.ends, partition));
+        });
+        records += log.read_to.offset - std::min(before.read_to.offset, log.read_to.offset);
+        delay_ms = std::min(
+            delay_ms, has_passed_seam || records >= kSoonCheckpointRecords ? kSoonCheckpointMs : kLoneCheckpointMs);
+    }
+    return delay_ms;
+}
+
+void RetainedKeeper::write(BatchBuilder& batch) {
+    ProduceRequest request;
+    request.topic = kRetainedTopic;
+    request.partition = PartitionIndex{};
+    const auto on_reply = [this, records = batch.count()](const Reply& reply) {
+        if (const ErrorResponse* error = reply.error())
+            return context_.on_failure(retry_, "store the retained messages", error->status);
+        retry_.on_success();
+        written_to_ = std::get<ProduceResponse>(reply.body).offset.value + records;
+    };
+    call_.start(request, on_reply, batch.finish());
+}
+
+}  // namespace sedge::gateway::mqtt

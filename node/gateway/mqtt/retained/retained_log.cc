@@ -1,0 +1,275 @@
+#include "node/gateway/mqtt/retained/retained_log.h"
+
+#include <algorithm>
+#include <cassert>
+
+#include "node/gateway/session/fetching.h"
+#include "schema/mqtt/topic_names.h"
+#include "schema/mqtt/topic_tags.h"
+
+namespace sedge::gateway::mqtt {
+namespace {
+
+constexpr std::uint32_t kRetainedFetchBytes = 1U << 20;
+constexpr std::uint32_t kFollowWaitMs = 10'000, kGoalWaitMs = 500;
+// At the end of the log, so that a stream of small batches is not read one by one.
+constexpr std::uint64_t kFollowPauseMs = 50;
+// Release 0.3 has kept its place in each partition as the cursor of this source.
+constexpr std::string_view kRelease03Source = "mqtt-retained";
+
+}  // namespace
+
+// A backup has the retained messages of its records, so restored ones do not count.
+RetainedLog::RetainedLog(const RetainedReading& parts, MappedTopic& topic, std::uint32_t partition)
+    : parts_(parts),
+      topic_(topic),
+      partition_(partition),
+      history_(parts.context, topic, partition),
+      call_(parts.context.channel) {
+    base_ = next_ = {0, own_start()};
+    const RetainedCheckpoint* checkpoint = parts.store.checkpoint_of(topic);
+    const bool is_added_at_level_4 = checkpoint != nullptr && !checkpoint->logs.empty() &&
+                                     partition >= checkpoint->logs.size() &&
+                                     checkpoint->logs.front().counts_from != RetainedCheckpoint::kOnlyCopies;
+    if (topic.is_of_level_4() || is_added_at_level_4) return;
+    counts_from_ = RetainedCheckpoint::kOnlyCopies;
+    step_ = Step::finding_end;
+}
+
+// The topic is gone, and its records with it.
+RetainedLog::~RetainedLog() {
+    for (const std::shared_ptr<Goal>& goal : goals_) goal->is_reached = true;
+}
+
+std::uint64_t RetainedLog::own_start() const {
+    return restored_end(topic_.ancestors(), PartitionIndex{partition_}).value;
+}
+
+// --- Where it reads ---
+
+std::shared_ptr<const RetainedLog::Goal> RetainedLog::add_goal(LogPoint end) {
+    if (goals_.empty() || goals_.back()->end != end) goals_.push_back(std::make_shared<Goal>(Goal{end}));
+    return goals_.back();
+}
+
+bool RetainedLog::has_goals() const {
+    return std::ranges::any_of(goals_, [](const std::shared_ptr<Goal>& goal) { return goal.use_count() > 1; });
+}
+
+std::optional<LogPoint> RetainedLog::review_goals() {
+    std::erase_if(goals_, [](const std::shared_ptr<Goal>& goal) { return goal.use_count() == 1; });
+    std::optional<LogPoint> open;
+    for (const std::shared_ptr<Goal>& goal : goals_) {
+        const bool has_history = next_.epoch == 0 || goal->end.epoch <= std::max(next_.epoch, checked_epoch_);
+        const bool is_reached = has_begun() && has_history && goal->end.offset <= next_.offset;
+        if (is_reached && !goal->is_reached) parts_.context.tasks.wake_waiting();
+        goal->is_reached = is_reached;
+        if (!is_reached) open = std::max(open.value_or(LogPoint()), goal->end);
+    }
+    return open;
+}
+
+void RetainedLog::move_to(LogPoint point) {
+    base_ = next_ = {point.epoch, std::max(point.offset, own_start())};
+    checked_epoch_ = 0;
+    settled_to_ = 0;
+    step_ = Step::reading;
+    call_.cancel();
+    held_.reset();
+    check_.reset();
+    review_goals();
+}
+
+bool RetainedLog::skip_to(const RetainedCheckpoint& checkpoint) {
+    if (partition_ >= checkpoint.logs.size()) return false;
+    const RetainedCheckpoint::Log& stored = checkpoint.logs[partition_];
+    if (has_begun() && stored.read_to <= next_ && stored.counts_from >= counts_from_) return false;
+    counts_from_ = std::min(counts_from_, stored.counts_from);
+    furthest_ = stored.read_to.offset;
+    move_to(stored.read_to);
+    parts_.store.on_skipped(topic_, partition_, checkpoint);
+    return true;
+}
+
+void RetainedLog::on_copy_at(LogPoint point) {
+    point.offset = std::max(point.offset, own_start());
+    const bool may_be_lost = point.epoch != 0 && point.epoch < base_.epoch;
+    if (has_begun() && (point.offset < base_.offset || may_be_lost)) move_to(point);
+}
+
+void RetainedLog::poll(bool follows_end) {
+    follows_end_ = follows_end;
+    if (!follows_end && goals_.empty()) return;
+    history_.poll();
+    if (check_ && check_->is_done) on_checked();
+    if (held_ && may_release()) release();
+    const std::optional<LogPoint> goal = review_goals();
+    const bool needs_end = counts_from_ == RetainedCheckpoint::kOnlyCopies && parts_.context.are_writes_fenced();
+    if ((goal || needs_end) && is_waiting_long_) call_.cancel();  // a forwarded fetch may be lost
+    if (check_ || held_ || call_.is_pending() || (!goal && !follows_end) || !parts_.context.is_due(retry_.due_ms()))
+        return;
+    if (!has_begun() || needs_end) return find_beginning();
+    if (goal && goal->offset <= next_.offset) return check_history(next_.offset, goal->epoch);
+    if (goal || parts_.context.is_due(pause_until_ms_)) fetch(goal);
+}
+
+// It reports no failure and creates no topic: those who wait for it need the same partition.
+void RetainedLog::ask(const RequestBody& request, RequestChannel::Handler on_success, const RequestStamp& stamp) {
+    is_waiting_long_ = false;
+    auto on_reply = [this, then = std::move(on_success)](const Reply& reply) {
+        if (const ErrorResponse* error = reply.error()) return retry_.on_failure(reply.now_ms, error->status.message);
+        retry_.on_success();
+        then(reply);
+    };
+    call_.start(request, std::move(on_reply), {}, stamp);
+}
+
+// The partition is older than feature level 4. Of the records that it has so far, only those of links count.
+void RetainedLog::find_beginning() {
+    const PartitionIndex index{partition_};
+    if (step_ == Step::finding_copies) {
+        return ask(OriginCursorsRequest{topic_.name(), index}, [this](const Reply& reply) {
+            if (std::get<OriginCursorsResponse>(reply.body).origins.empty()) return move_to(next_);
+            if (!parts_.store.topic().exists()) return move_to({});
+            step_ = Step::finding_cursor;
+        });
+    }
+    if (step_ == Step::finding_cursor) {
+        return ask(OriginCursorsRequest{parts_.store.topic().name(), {}, kRelease03Source, topic_.name()},
+                   [this, index](const Reply& reply) {
+                       LogPoint cursor;
+                       for (const OriginInfo& each : std::get<OriginCursorsResponse>(reply.body).origins) {
+                           if (tag_of(each.topic_id) == topic_.id_tag() && each.partition == index)
+                               cursor.offset = each.cursor.next.value;
+                       }
+                       move_to(cursor);
+                   });
+    }
+    ask(topic_.end_request(partition_, Isolation::uncommitted),
+        [this, is_level_4 = parts_.context.are_writes_fenced()](const Reply& reply) {
+            const std::uint64_t end = std::get<ListOffsetsResponse>(reply.body).offset.value;
+            if (is_level_4) counts_from_ = std::min(counts_from_, end);
+            if (has_begun()) return;
+            next_.offset = end;
+            step_ = Step::finding_copies;
+        });
+}
+
+// --- Fetching ---
+
+void RetainedLog::fetch(std::optional<LogPoint> goal) {
+    is_waiting_long_ = !goal && settled_to_ > next_.offset;
+    const std::uint32_t wait_ms = is_waiting_long_ ? kFollowWaitMs : kGoalWaitMs;
+    call_.start(fetch_of(topic_.name(), PartitionIndex{partition_}, Offset{next_.offset}, kRetainedFetchBytes, wait_ms),
+                [this, end = goal.value_or(LogPoint()).offset](const Reply& reply) { on_fetched(reply, end); });
+}
+
+// The node that follows the end looks at every record if some may be hidden, since nobody else may read them.
+void RetainedLog::on_fetched(const Reply& reply, std::uint64_t wanted_end) {
+    const auto* response = std::get_if<FetchResponse>(&reply.body);
+    auto chunk = RecordChunk::decode(reply, next_.offset, follows_end_ && parts_.names.may_hide() ? "" : kRetainHeader);
+    if (!chunk.ok() || (response != nullptr && tag_of(response->topic_id) != topic_.id_tag())) {
+        if (reply.status().code == ErrorCode::offset_out_of_range) check_history(next_.offset, 0);
+        return retry_.on_failure(reply.now_ms, reply.status().message);
+    }
+    retry_.on_success();
+    if (next_.epoch != 0 && chunk->first_epoch() > std::max(next_.epoch, checked_epoch_))
+        return check_history(next_.offset, chunk->first_epoch());
+    if (response == nullptr) return hold(std::move(*chunk), false);
+    start_ = response->start.value;
+    if (chunk->end() == next_.offset && response->end.value < wanted_end) return check_history(wanted_end, 0);
+    const bool is_at_end = chunk->end() >= response->stable_end.value_or(response->high_watermark).value;
+    hold(std::move(*chunk), is_at_end);
+}
+
+// Beyond next_ it finds only where the log ends.
+void RetainedLog::check_history(std::uint64_t end, std::uint32_t epoch) {
+    checking_ = {epoch, end};
+    check_ = history_.check(end, end == next_.offset && next_.epoch != 0 ? next_.epoch : UINT32_MAX, 0);
+    history_.poll();
+    if (check_->is_done) parts_.context.is_due(parts_.context.now_ms() + 1);
+}
+
+void RetainedLog::on_checked() {
+    const std::uint64_t end = std::max(check_->shared_end, own_start());
+    check_.reset();
+    if (checking_.offset > next_.offset) {
+        for (const std::shared_ptr<Goal>& goal : goals_) {
+            if (goal->end.offset == checking_.offset) goal->end.offset = std::min(goal->end.offset, end);
+        }
+        return;
+    }
+    checked_epoch_ = std::max(checked_epoch_, checking_.epoch);
+    if (end >= next_.offset) return;
+    next_.offset = furthest_ = end;
+    base_.offset = std::min(base_.offset, end);
+    settled_to_ = 0;
+    if (counts_from_ != RetainedCheckpoint::kOnlyCopies) counts_from_ = std::min(counts_from_, end);
+}
+
+// --- From a chunk to the store ---
+
+bool RetainedLog::counts(const ChunkRecord& record) const {
+    return record.message.retain && (record.is_copy || record.offset >= counts_from_) &&
+           is_topic_name(as_text(record.message.record.key.value_or(ByteView())));
+}
+
+// Seams order the records of different logs. The first records of a topic may come from a restore, and a program may
+// know a rule before this node does.
+void RetainedLog::hold(RecordChunk chunk, bool is_at_end) {
+    held_ = std::make_unique<Held>(Held{std::move(chunk), is_at_end});
+    bool has_foreign = false;
+    for (const ChunkRecord& record : held_->chunk.records_from(0)) {
+        const bool is_foreign = &parts_.mesh.topic_of(record.message.topic) != &topic_, is_retained = counts(record);
+        has_foreign = has_foreign || is_foreign;
+        held_->has_retained = held_->has_retained || is_retained;
+        held_->needs_rules = held_->needs_rules || (is_foreign && is_retained);
+    }
+    if (!has_foreign && !held_->has_retained) return;
+    held_->needs_lookup = topic_.was_empty();
+    if (!parts_.mesh.is_only_member() && parts_.sessions.is_loaded())
+        held_->seams = parts_.sessions.request_stable_sync();
+}
+
+bool RetainedLog::may_release() {
+    Held& held = *held_;
+    if (held.needs_rules && !call_.is_pending() && parts_.context.is_due(retry_.due_ms())) {
+        const auto on_rules = [this](const Reply& reply) {
+            Routes::Rules& rules = held_->rules.emplace(std::get<MqttRulesResponse>(reply.body).rules);
+            rules.insert(rules.end(), parts_.context.options.rules.begin(), parts_.context.options.rules.end());
+            held_->needs_rules = false;
+        };
+        ask(ListMqttRulesRequest{}, on_rules, {.asks_voters = true});
+    }
+    held.needs_lookup = held.needs_lookup && !topic_.is_current(held.lookup);
+    return !held.needs_rules && !held.needs_lookup && (!held.has_retained || parts_.store.need()) &&
+           (!held.seams || parts_.sessions.has_stable_sync(*held.seams)) &&
+           parts_.names.knows_writers(topic_, held.chunk);
+}
+
+void RetainedLog::release() {
+    const std::unique_ptr<Held> held = std::move(held_);
+    RecordChunk& chunk = held->chunk;
+    assert(chunk.begin() == next_.offset);
+    if (chunk.is_gap() || (topic_.is_compacted() && chunk.has_holes())) parts_.store.on_missed(topic_, partition_);
+    if (chunk.is_gap() && follows_end_ && furthest_ != 0 && chunk.end() > furthest_) {
+        parts_.context.report_gap(
+            "the offsets " + std::to_string(furthest_) + " to " + std::to_string(chunk.end() - 1) + " of " +
+            topic_.name() + "/" + std::to_string(partition_) +
+            " have expired or are lost. If a program or a link has set a retained message there, it may be missing");
+    }
+    parts_.names.name(topic_, partition_, chunk);
+    for (const ChunkRecord& record : chunk.records_from(0)) {
+        if (!counts(record)) continue;
+        const std::string_view key = as_text(record.message.record.key.value_or(ByteView()));
+        if (record.message.topic == key || (held->rules && topic_for(*held->rules, key) == topic_.name()))
+            parts_.store.on_record(topic_, partition_, record);
+    }
+    next_ = {std::max(next_.epoch, chunk.last_epoch()), chunk.end()};
+    furthest_ = std::max(furthest_, chunk.end());
+    if (!held->is_at_end) return;
+    settled_to_ = next_.offset + 1;
+    pause_until_ms_ = parts_.context.now_ms() + (chunk.end() > chunk.begin() ? kFollowPauseMs : 1);
+}
+
+}  // namespace sedge::gateway::mqtt

@@ -1,0 +1,304 @@
+#include "node/gateway/mqtt/retained/retained_store.h"
+
+#include <algorithm>
+#include <cassert>
+#include <utility>
+
+#include "node/gateway/mqtt/base/engine_limits.h"
+#include "schema/mqtt/topic_names.h"
+#include "schema/mqtt/topic_tags.h"
+
+namespace sedge::gateway::mqtt {
+namespace {
+
+constexpr std::size_t kBytesPerMessage = 144;
+constexpr std::size_t kMaxClearedBytes = 1U << 20, kBytesPerCleared = 256;
+// A copy has so many headers and bytes more than its record.
+constexpr std::size_t kCopyHeaders = 4, kCopyHeaderBytes = 1024;
+
+bool is_own_figure(std::string_view name) { return name.starts_with("$SYS/") && !is_open_to_publishers({}, name); }
+
+std::string_view name_of(const RecordView& record) { return as_text(record.key.value_or(ByteView())); }
+
+}  // namespace
+
+RetainedStore::RetainedStore(EngineContext& context, MeshView& mesh)
+    : context_(context),
+      mesh_(mesh),
+      topic_(mesh.retained_topic()),
+      tail_(context, topic_, [this](const RecordView& record) { apply(record); }) {}
+
+bool RetainedStore::need() {
+    progress_ms_ = std::min(progress_ms_, context_.now_ms());
+    return topic_.need() && tail_.is_loaded();
+}
+
+bool RetainedStore::is_down() const {
+    return !tail_.is_loaded() && progress_ms_ != kNeverMs && context_.now_ms() >= progress_ms_ + kOutageMs;
+}
+
+// A copy may arrive before the seam that orders it.
+void RetainedStore::poll() {
+    tail_.poll();
+    const std::uint64_t version = mesh_.routes().version() + mesh_.version();
+    if (ordered_version_ == version) return;
+    ordered_version_ = version;
+    drop_uncopied_if([this](const Slot& slot) { return !replaces(mesh_.routes(), *slot.uncopied, slot.copy); });
+}
+
+// --- For publishers ---
+
+bool RetainedStore::has_room_for(const RecordView& record) const {
+    if (record.value.value_or(ByteView()).empty() || is_own_figure(name_of(record))) return true;
+    if (bytes_ + batch_bytes_of(record) <= context_.options.max_retained_bytes) return true;
+    const auto old = slots_.find(name_of(record));
+    return old != slots_.end() && old->second.bytes != 0 &&
+           pack_record(record).size() <= old->second.shown().packed.size();
+}
+
+bool RetainedStore::has_capacity_for(const RecordView& record) const {
+    if (has_room_for(record)) return true;
+    ++context_.counters.rejected_retained;
+    return false;
+}
+
+std::string RetainedStore::version_for(const RecordView& record) const {
+    const auto slot = slots_.find(name_of(record));
+    if (slot == slots_.end() || !slot->second.latest().exists() || slot->second.latest().is_gone()) return {};
+    const MqttMessage last = slot->second.latest().message();
+    if (last.version < record.timestamp_ms) return {};
+    // This mesh's own messages arrive in their order, so an equal version will do.
+    if (last.is_copied) return std::to_string(last.version + 1);
+    return last.version == record.timestamp_ms ? std::string() : std::to_string(last.version);
+}
+
+RetainedPlace RetainedStore::bound_in(const MappedTopic& topic, std::uint32_t partition) const {
+    const RetainedCheckpoint* checkpoint = checkpoint_of(topic);
+    RetainedCheckpoint::Log log{{}, topic.is_of_level_4() ? 0 : RetainedCheckpoint::kOnlyCopies};
+    if (checkpoint != nullptr && partition < checkpoint->logs.size()) log = checkpoint->logs[partition];
+    if (!tail_.is_loaded() || log.counts_from == RetainedCheckpoint::kOnlyCopies) return {};
+    log.read_to.offset = std::max(log.read_to.offset, restored_end(topic.ancestors(), PartitionIndex{partition}).value);
+    return {RetainedPlace::Kind::bound, partition, log.read_to};
+}
+
+void RetainedStore::keep_locally(const RecordView& record) {
+    const auto slot = slot_for(name_of(record));
+    slot->second.local = std::make_unique<RetainedValue>();
+    slot->second.local->set_record(record);
+    recount(slot);
+}
+
+// --- Following the topic ---
+
+// Each node checks the limit before it writes, so concurrent writes may exceed it. Only a node with a much lower limit
+// than the others gets to the point where it leaves messages out.
+void RetainedStore::apply(const RecordView& stored) {
+    const std::string_view name = name_of(stored);
+    progress_ms_ = context_.now_ms();
+    if (!is_topic_name(name) || is_own_figure(name)) return apply_note(name, stored.value.value_or(ByteView()));
+    RetainedValue copy;
+    const std::optional<StoredIn> holder = stored_in_of(stored);
+    if (holder && (mesh_.find(holder->topic) != nullptr || check_rule({"#", std::string(holder->topic)}).ok())) {
+        copy = {{}, &mesh_.follow(holder->topic), holder->tag};
+        const auto place = std::ranges::find(stored.headers, kPlaceHeader, &RecordHeader::name);
+        if (place != stored.headers.end()) copy.place = decode_place(holder->tag, place->value);
+    }
+    const bool is_left_out = stored.value && bytes_ / 2 > context_.options.max_retained_bytes + kMaxTotalQueuedBytes;
+    if (is_left_out)
+        context_.environment.on_problem(MqttProblem::limit, 0,
+                                        "the mesh has more retained messages than this node may keep in memory");
+    // The sweep's tombstone has no publisher, and hides no other value.
+    if (stored.value || !stored.headers.empty()) copy.set_record(is_left_out ? as_cleared(stored) : stored);
+    if (copy.has_payload && (copy.topic == nullptr || copy.is_gone() || MqttMessage(stored).expiry_s))
+        ++perishable_copies_;
+    if (on_copy_) on_copy_(name, copy);
+    take_copy(slot_for(name), std::move(copy));
+}
+
+void RetainedStore::apply_note(std::string_view key, ByteView value) {
+    if (!key.starts_with(kCheckpointKeyPrefix)) return;
+    const std::string topic(key.substr(kCheckpointKeyPrefix.size()));
+    checkpoints_.erase(topic);
+    std::optional<RetainedCheckpoint> checkpoint = decode_checkpoint(value);
+    if (checkpoint && checkpoints_.size() < limits::kMaxTopics) checkpoints_.emplace(topic, std::move(*checkpoint));
+}
+
+// A copy without a place follows the order of the topic, as do all while the store loads.
+void RetainedStore::take_copy(Slots::iterator slot, RetainedValue copy) {
+    Slot& held = slot->second;
+    const RetainedValue& latest = held.latest();
+    const bool may_stay =
+        tail_.is_loaded() && latest.place.is_known() && (copy.place.is_known() || held.uncopied != nullptr);
+    if (stands_for(mesh_.routes(), copy, latest)) {
+        copy.place = latest.place;
+        set_uncopied(slot, std::nullopt);
+    } else if (may_stay && replaces(mesh_.routes(), latest, copy)) {
+        set_uncopied(slot, latest);
+    } else {
+        if (latest.packed != copy.packed) held.changed_at = changes_++;
+        set_uncopied(slot, std::nullopt);
+    }
+    held.copy = std::move(copy);
+    held.copy_offset = tail_.position();
+    held.local.reset();
+    recount(slot);
+}
+
+// --- Following the logs ---
+
+const RetainedCheckpoint* RetainedStore::checkpoint_of(const MappedTopic& topic) const {
+    const auto found = checkpoints_.find(topic.name());
+    return found != checkpoints_.end() && found->second.tag == topic.tag() ? &found->second : nullptr;
+}
+
+void RetainedStore::on_record(const MappedTopic& topic, std::uint32_t partition, const ChunkRecord& record) {
+    assert(tail_.is_loaded() && record.message.retain);
+    RecordView kept = record.message.record;
+    if (is_own_figure(name_of(kept))) return;
+    std::erase_if(kept.headers, [](const RecordHeader& each) { return each.name == kCopiedHeader; });
+    if (record.is_copy) kept.headers.push_back({kCopiedHeader, as_bytes("1")});
+    RetainedValue value{
+        {}, &topic, topic.id_tag(), {RetainedPlace::Kind::exact, partition, {record.epoch, record.offset}}};
+    value.set_record(kept);
+    const auto known = slots_.find(name_of(kept));
+    if (known != slots_.end() && !replaces(mesh_.routes(), value, known->second.latest())) return;
+    const bool is_copied = known != slots_.end() && stands_for(mesh_.routes(), known->second.copy, value);
+    if (!is_copied) {
+        // What the topic cannot take would hold up all later copies.
+        const bool fits = has_room_for(kept) && batch_bytes_of(kept) + kCopyHeaderBytes <= topic_.max_batch_bytes() &&
+                          kept.headers.size() + kCopyHeaders <= limits::kMaxVersion2Headers;
+        const bool is_published_here = record.message.is_from_mqtt && !record.is_copy;
+        if (!fits && !is_published_here) ++context_.counters.rejected_retained;
+        if (!fits && known == slots_.end()) return;
+        const std::string version = is_published_here || record.is_copy ? std::string() : version_for(kept);
+        if (!version.empty()) kept.headers.push_back({kVersionHeader, as_bytes(version)});
+        if (!fits || !version.empty()) value.set_record(fits ? kept : as_cleared(kept));
+    }
+    const auto slot = slot_for(name_of(kept));
+    if (is_copied) slot->second.copy.place = value.place;
+    set_uncopied(slot, is_copied ? std::nullopt : std::optional(std::move(value)));
+    slot->second.changed_at = changes_++;
+    slot->second.local.reset();
+    recount(slot);
+}
+
+void RetainedStore::on_skipped(const MappedTopic& topic, std::uint32_t partition,
+                               const RetainedCheckpoint& checkpoint) {
+    drop_uncopied_if([&](const Slot& slot) {
+        return slot.uncopied->lies_in(topic, partition) &&
+               slot.uncopied->place.point < checkpoint.logs[partition].read_to;
+    });
+}
+
+void RetainedStore::on_missed(const MappedTopic& topic, std::uint32_t partition) {
+    drop_uncopied_if([&](const Slot& slot) {
+        return slot.copy.lies_in(topic, partition) && !slot.copy.place.is_exact() &&
+               slot.copy.message().version >= slot.uncopied->message().version;
+    });
+}
+
+void RetainedStore::for_each_copy(std::uint64_t position, const OnCopy& visit) const {
+    for (const auto& [name, slot] : slots_) {
+        if (slot.copy.exists() && slot.copy_offset >= position) visit(name, slot.copy);
+    }
+}
+
+// --- The slots ---
+
+RetainedStore::Slots::iterator RetainedStore::slot_for(std::string_view name) {
+    if (const auto found = slots_.find(name); found != slots_.end()) return found;
+    forget_cleared();
+    return slots_.try_emplace(std::string(name)).first;
+}
+
+void RetainedStore::set_uncopied(Slots::iterator slot, std::optional<RetainedValue> value) {
+    if (value) {
+        Uncopied& entry = uncopied_[slot->first];
+        entry = {std::move(*value), context_.now_ms()};
+        slot->second.uncopied = &entry.value;
+    } else if (slot->second.uncopied != nullptr) {
+        slot->second.uncopied = nullptr;
+        uncopied_.erase(slot->first);
+    }
+}
+
+void RetainedStore::drop_uncopied_if(const std::function<bool(const Slot&)>& is_outdated) {
+    for (auto next = uncopied_.begin(); next != uncopied_.end();) {
+        const auto slot = slots_.find((next++)->first);
+        if (!is_outdated(slot->second)) continue;
+        set_uncopied(slot, std::nullopt);
+        recount(slot);
+    }
+}
+
+void RetainedStore::recount(Slots::iterator slot) {
+    auto& [name, held] = *slot;
+    messages_ -= held.bytes != 0 ? 1 : 0;
+    bytes_ -= held.bytes;
+    const bool counts = held.shown().has_payload && !is_own_figure(name);
+    held.bytes = counts ? static_cast<std::uint32_t>(kBytesPerMessage + name.size() + held.shown().packed.size()) : 0;
+    messages_ += counts ? 1 : 0;
+    bytes_ += held.bytes;
+    if (held.shown().has_payload || held.is_listed_as_cleared) return;
+    held.is_listed_as_cleared = true;
+    cleared_.push_back(name);
+    cleared_bytes_ += kBytesPerCleared + 3 * name.size();
+}
+
+void RetainedStore::forget_cleared() {
+    for (; cleared_bytes_ > kMaxClearedBytes; cleared_.pop_front()) {
+        cleared_bytes_ -= kBytesPerCleared + 3 * cleared_.front().size();
+        const auto slot = slots_.find(cleared_.front());
+        Slot& held = slot->second;
+        held.is_listed_as_cleared = false;
+        if (held.copy.has_payload || held.latest().has_payload || held.shown().has_payload) continue;
+        set_uncopied(slot, std::nullopt);
+        slots_.erase(slot);
+    }
+}
+
+// --- For subscribers ---
+
+std::optional<MqttMessage> RetainedStore::message_within(const Slot& slot, const Horizon& horizon) const {
+    const RetainedValue& value = slot.shown();
+    if (!value.has_payload || value.is_gone()) return std::nullopt;
+    const bool is_within =
+        slot.local || slot.changed_at < horizon.changes ||
+        (value.place.is_exact() && value.place.point.offset < value.topic->end_in(horizon.ends, value.place.partition));
+    if (!is_within) return std::nullopt;
+    MqttMessage message = value.message();
+    if (message.is_expired(context_.wall_ms())) return std::nullopt;
+    return message;
+}
+
+std::optional<MqttMessage> RetainedStore::find(std::string_view name) const {
+    const auto found = slots_.find(name);
+    return found == slots_.end() ? std::nullopt : message_within(found->second, {});
+}
+
+const MappedTopic* RetainedStore::holder_of(std::string_view name) const {
+    const auto found = slots_.find(name);
+    return found == slots_.end() ? nullptr : found->second.shown().topic;
+}
+
+std::optional<MqttMessage> RetainedStore::next(std::string_view filter, std::string& from, std::size_t& steps,
+                                               const Horizon& horizon) const {
+    const std::size_t wildcard = filter.find_first_of("+#");
+    if (wildcard == std::string_view::npos) {
+        const auto found = from <= filter ? slots_.find(filter) : slots_.end();
+        return found == slots_.end() ? std::nullopt : message_within(found->second, horizon);
+    }
+    const std::string_view prefix = filter.substr(0, wildcard == 0 ? 0 : wildcard - 1);  // "a/#" also matches "a"
+    auto each = slots_.lower_bound(std::max<std::string_view>(prefix, from));
+    for (; each != slots_.end() && each->first.starts_with(prefix); ++each, --steps) {
+        auto message = steps > 0 && matches(filter, each->first) ? message_within(each->second, horizon) : std::nullopt;
+        if (!message && steps > 0) continue;
+        from = each->first;
+        if (message) --steps;
+        return message;
+    }
+    steps = std::max<std::size_t>(steps, 1);  // the search is over
+    return std::nullopt;
+}
+
+}  // namespace sedge::gateway::mqtt

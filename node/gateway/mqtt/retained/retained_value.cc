@@ -1,0 +1,98 @@
+#include "node/gateway/mqtt/retained/retained_value.h"
+
+#include <algorithm>
+#include <array>
+#include <cassert>
+#include <tuple>
+
+#include "schema/mqtt/topic_tags.h"
+#include "schema/util/utf8.h"
+
+namespace sedge::gateway::mqtt {
+namespace {
+
+// Release 0.3 has written the last.
+constexpr std::array<std::string_view, 6> kWayHeaders{kStoredInHeader, kPlaceHeader,  kSeamHeader,
+                                                      kRelayedHeader,  kNumberHeader, "mqtt.burst"};
+
+bool shares_log(const RetainedValue& value, const RetainedValue& other) {
+    return value.topic == other.topic && value.id_tag == other.id_tag && value.place.partition == other.place.partition;
+}
+
+std::string_view payload_of(const MqttMessage& message) { return as_text(message.record.value.value_or(ByteView())); }
+
+// Two meshes that wrote in the same millisecond must choose alike.
+bool has_higher_version(const MqttMessage& message, const MqttMessage& other) {
+    return std::pair(message.version, payload_of(message)) > std::pair(other.version, payload_of(other));
+}
+
+// A message that found no room has left only its timestamp.
+bool is_same_message(RecordView one, RecordView other) {
+    if (one.timestamp_ms != other.timestamp_ms) return false;
+    if (one.headers.empty() || other.headers.empty()) return true;
+    for (RecordView* each : {&one, &other})
+        std::erase_if(each->headers, [](const RecordHeader& header) { return header.name == kVersionHeader; });
+    return pack_record(one) == pack_record(other);
+}
+
+}  // namespace
+
+void RetainedValue::set_record(RecordView record) {
+    std::erase_if(record.headers, [](const RecordHeader& each) {
+        return std::ranges::count(kWayHeaders, each.name) > 0 || !is_utf8(as_bytes(each.name));
+    });
+    has_payload = !record.value.value_or(ByteView()).empty();
+    packed = pack_record(record);
+}
+
+RetainedCopy::RetainedCopy(RecordView record, std::string_view topic, std::uint64_t id_tag, const RetainedPlace& place)
+    : stored_in_(stored_in(topic, id_tag)),
+      place_(encode_place(id_tag, place)),
+      record_(as_retained(std::move(record))) {
+    record_.headers.push_back({kStoredInHeader, as_bytes(stored_in_)});
+    if (place.is_known()) record_.headers.push_back({kPlaceHeader, place_});
+}
+
+std::size_t next_seam_of(const Routes& routes, const RetainedValue& value) {
+    const auto next = std::ranges::find_if(routes.seams(), [&](const Routes::StoredSeam& each) {
+        return value.place.point.offset < value.topic->end_in(each.seam.ends, value.place.partition);
+    });
+    return static_cast<std::size_t>(next - routes.seams().begin());
+}
+
+// Linked meshes have no common log, so a link's copy goes by its version. An MQTT publish has a higher one than the
+// message that its node knew. A program's record has none, and is given one when it has won by its place.
+bool replaces(const Routes& routes, const RetainedValue& value, const RetainedValue& other) {
+    assert(value.exists() && value.place.is_known());
+    if (value.is_gone()) return false;
+    if (!other.exists() || other.is_gone()) return true;
+    const MqttMessage own = value.message(), its = other.message();
+    if (own.is_copied && its.is_copied) {
+        if (own.version != its.version) return own.version > its.version;
+    } else if (own.is_copied || its.is_copied) {
+        if ((own.is_copied ? its : own).is_from_mqtt) return has_higher_version(own, its);
+        if (own.is_copied && !has_higher_version(own, its)) return false;
+    }
+    if (!other.place.is_known()) return true;
+    if (shares_log(value, other))
+        return std::tie(value.place.point, value.place.kind) > std::tie(other.place.point, other.place.kind);
+    const std::size_t own_seam = next_seam_of(routes, value), its_seam = next_seam_of(routes, other);
+    if (own_seam != its_seam) return own_seam > its_seam;
+    // No seam orders the two logs, as when a program chooses partitions in its own way.
+    return std::tuple(own.version, value.place.kind, payload_of(own)) >
+           std::tuple(its.version, other.place.kind, payload_of(its));
+}
+
+bool stands_for(const Routes& routes, const RetainedValue& copy, const RetainedValue& record) {
+    if (!copy.exists() || !record.place.is_exact() || copy.topic != record.topic || copy.id_tag != record.id_tag)
+        return false;
+    const bool is_at_place =
+        copy.place.is_exact()
+            ? copy.place == record.place
+            : !copy.place.is_known() || (shares_log(copy, record) && copy.place.point <= record.place.point &&
+                                         next_seam_of(routes, copy) == next_seam_of(routes, record));
+    return is_at_place &&
+           (copy.packed == record.packed || is_same_message(copy.message().record, record.message().record));
+}
+
+}  // namespace sedge::gateway::mqtt
