@@ -96,7 +96,7 @@ std::optional<GroupCoordinator::Record> TransactionCoordinator::next_of_snapshot
 
 Status TransactionCoordinator::store(std::string_view id, TransactionState state,
                                      std::vector<EmbeddedGroupRecord> offsets, bool is_urgent) {
-    state.used_wall_ms = now_.wall_ms;
+    state.used_wall_ms = now_.wall_is_trusted ? now_.wall_ms : 0;
     Buffer value = encode_transaction_record(state, offsets);
     if (value.size() > limits_.record_bytes) return too_large_to_store(limits_.record_bytes);
     if (value.size() > room_.record_bytes) return room_.refusal;
@@ -212,10 +212,13 @@ bool TransactionCoordinator::has_evictable_id() const {
 Status TransactionCoordinator::make_room_for_id() {
     if (table_.entries().size() < limits_.ids) return {};
     if (room_.record_bytes == 0) return room_.refusal;
+    const auto last_use = [](const Item& each) {
+        return std::pair(each.second.used_ms, each.second.state.used_wall_ms);
+    };
     const Item* oldest = nullptr;
     for (const Item& each : table_.entries()) {
         if (!has_been_idle_for(each.second, kEvictableIdMs)) continue;
-        if (oldest == nullptr || each.second.state.used_wall_ms < oldest->second.state.used_wall_ms) oldest = &each;
+        if (oldest == nullptr || last_use(each) < last_use(*oldest)) oldest = &each;
     }
     if (oldest == nullptr) {
         return {ErrorCode::busy, "the mesh has " + std::to_string(table_.entries().size()) +
@@ -539,7 +542,8 @@ void TransactionCoordinator::review(Item& item) {
 bool TransactionCoordinator::has_been_idle_for(const TransactionEntry& entry, std::uint64_t duration_ms) const {
     if (!entry.is_idle()) return false;
     const std::uint64_t monotonic_ms = now_.monotonic_ms - entry.used_ms;
-    const std::uint64_t wall_ms = now_.wall_ms - std::min(now_.wall_ms, entry.state.used_wall_ms);
+    const bool is_dated = now_.wall_is_trusted && entry.state.used_wall_ms != 0;
+    const std::uint64_t wall_ms = is_dated ? now_.wall_ms - std::min(now_.wall_ms, entry.state.used_wall_ms) : 0;
     return monotonic_ms >= duration_ms || (monotonic_ms >= kEvictableIdMs && wall_ms >= duration_ms);
 }
 

@@ -82,7 +82,7 @@ struct TransactionState {
     std::optional<ProducerEpoch> bumped_from;  // the producer that asked for this epoch itself
     std::uint32_t timeout_ms = 0;
     bool keeps_epoch = false;
-    std::uint64_t used_wall_ms = 0;
+    std::uint64_t used_wall_ms = 0;  // 0: the clock was not trusted
     std::string abort_reason;  // not empty: the coordinator has aborted the transaction, and the producer must end it
     std::optional<LastEnd> last_end;
     std::vector<Completion> completions;  // oldest first

@@ -35,14 +35,14 @@ FarMessages::FarMessages(const FarContext& context, const BrokerTerms& terms)
 
 std::optional<mqtt::Publish> FarMessages::make(const RecordView& record, std::uint64_t wall_ms) {
     const mqtt::MqttMessage message(record);
-    if (message.is_expired(wall_ms)) return std::nullopt;
+    if (message.is_expired(message.age_ms_at(wall_ms))) return std::nullopt;
     if (profile_.has_device_topics) {
         topic_ = "devices/" + device_ + "/messages/events/" + (record.key ? "key=" : "");
         if (record.key) append_url_escaped(prefix_ + std::string(message.topic), topic_);
     } else {
         topic_.assign(prefix_).append(message.topic);
     }
-    mqtt::Publish publish = message.to_publish(terms_.version, wall_ms);
+    mqtt::Publish publish = message.to_publish(terms_.version, message.age_ms_at(wall_ms));
     publish.topic = topic_;
     publish.qos = mqtt::QoS::at_least_once;
     publish.retain = message.retain && terms_.retains;

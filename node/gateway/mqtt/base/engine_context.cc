@@ -1,4 +1,5 @@
 #include "node/gateway/mqtt/base/engine_context.h"
+#include "node/gateway/mqtt/base/engine_limits.h"
 
 #include <array>
 #include <utility>
@@ -8,8 +9,6 @@ namespace {
 
 // A failover takes less, and is no problem.
 constexpr std::uint64_t kLastingFailureMs = 3'000;
-// The start of 2020. A clock that shows less was never set, whatever its machine says.
-constexpr std::uint64_t kEarliestRealTimeMs = 1'577'836'800'000;
 
 }  // namespace
 

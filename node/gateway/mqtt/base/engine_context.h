@@ -13,6 +13,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "node/gateway/mqtt/base/message_ages.h"
 #include "node/gateway/mqtt/mqtt_environment.h"
 #include "node/gateway/session/request_channel.h"
 #include "node/gateway/session/retry.h"
@@ -92,6 +93,7 @@ class EngineContext {
     TaskQueue tasks;
     MemoryAccounts memory;
     MqttCounters counters;
+    MessageAges ages{*this};
     bool is_stopping = false;
     // All nodes of the mesh read the records that release 0.3 has added to the sessions' topic.
     bool is_mesh_upgraded = false;

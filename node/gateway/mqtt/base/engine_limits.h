@@ -52,6 +52,8 @@ inline constexpr std::size_t kMaxRelayedNameBytes = 4U << 20;
 inline constexpr std::size_t kMaxRelayedMarks = 50'000;  // of those messages; later ones are known by their header
 
 // --- Times ---
+// The start of 2020. A clock that shows less was never set, whatever its machine says.
+inline constexpr std::uint64_t kEarliestRealTimeMs = 1'577'836'800'000;
 inline constexpr std::uint64_t kTickMs = 250;
 inline constexpr std::uint64_t kConnectTimeoutMs = 10'000;    // until CONNECT
 inline constexpr std::uint64_t kAcceptTimeoutMs = 30'000;     // from CONNECT until CONNACK

@@ -4,6 +4,7 @@
 #include <charconv>
 #include <utility>
 
+#include "node/gateway/mqtt/base/engine_limits.h"
 #include "schema/mqtt/mqtt_limits.h"
 #include "schema/mqtt/topic_names.h"
 #include "schema/topics/topic_settings.h"
@@ -15,7 +16,6 @@ namespace {
 constexpr std::string_view kHeaderPrefix = "mqtt.";
 constexpr std::string_view kQosHeader = "mqtt.qos";
 constexpr std::string_view kNoLocalHeader = "mqtt.no_local";
-constexpr std::string_view kExpiryHeader = "mqtt.message_expiry";
 constexpr std::string_view kFormatHeader = "mqtt.payload_format";
 constexpr std::string_view kContentTypeHeader = "mqtt.content_type";
 constexpr std::string_view kResponseTopicHeader = "mqtt.response_topic";
@@ -111,13 +111,17 @@ MqttMessage::MqttMessage(RecordView stored)
     }
 }
 
-// An expiry of 0 counts as a second: the message must first be stored, even for a subscriber that waits.
-bool MqttMessage::is_expired(std::uint64_t wall_ms) const {
-    return expiry_s && wall_ms > record.timestamp_ms &&
-           (wall_ms - record.timestamp_ms) / 1000 >= std::max(*expiry_s, 1U);
+std::uint64_t MqttMessage::age_ms_at(std::uint64_t wall_ms) const {
+    const bool was_unset = record.timestamp_ms < kEarliestRealTimeMs && wall_ms >= kEarliestRealTimeMs;
+    return was_unset ? 0 : wall_ms - std::min(wall_ms, record.timestamp_ms);
 }
 
-Publish MqttMessage::to_publish(Version protocol, std::uint64_t wall_ms) const {
+// An expiry of 0 counts as a second: the message must first be stored, even for a subscriber that waits.
+bool MqttMessage::is_expired(std::uint64_t age_ms) const {
+    return expiry_s && age_ms / 1000 >= std::max(*expiry_s, 1U);
+}
+
+Publish MqttMessage::to_publish(Version protocol, std::uint64_t age_ms) const {
     Publish publish;
     publish.topic = topic;
     publish.payload = record.value.value_or(ByteView());
@@ -126,7 +130,7 @@ Publish MqttMessage::to_publish(Version protocol, std::uint64_t wall_ms) const {
         add_header_as_property(publish.properties, header.name, as_text(header.value));
     }
     if (expiry_s) {
-        const std::uint64_t age_s = (wall_ms - std::min(wall_ms, record.timestamp_ms)) / 1000;
+        const std::uint64_t age_s = age_ms / 1000;
         publish.properties.message_expiry_s = static_cast<std::uint32_t>(*expiry_s > age_s ? *expiry_s - age_s : 0);
     }
     return publish;

@@ -32,6 +32,10 @@ inline constexpr std::string_view kVersionHeader = "mqtt.version";
 // Of a retained message that a link has brought.
 inline constexpr std::string_view kCopiedHeader = "mqtt.copied";
 
+inline constexpr std::string_view kExpiryHeader = "mqtt.message_expiry";
+// Of a message with an expiry: its timestamp, and the clocks of its node; see MessageAges.
+inline constexpr std::string_view kSinceHeader = "mqtt.since";
+
 // Converts publishes one after the other, and reuses its memory.
 class RecordMaker {
   public:
@@ -53,15 +57,17 @@ struct MqttMessage {
 
     // No subscriber has a promise about it, so one may get it before it is stored.
     bool may_be_early() const { return qos == QoS::at_most_once && !retain; }
-    bool is_expired(std::uint64_t wall_ms) const;
+    // By its timestamp alone. A clock that was set for the first time meanwhile tells nothing.
+    std::uint64_t age_ms_at(std::uint64_t wall_ms) const;
+    bool is_expired(std::uint64_t age_ms) const;
     // Without QoS, flags, packet id and subscription ids. It leaves out headers that MQTT cannot express.
-    Publish to_publish(Version protocol, std::uint64_t wall_ms) const;
+    Publish to_publish(Version protocol, std::uint64_t age_ms) const;
 
     RecordView record;
     std::string_view topic;  // at first the key
     std::string_view no_local_id;
-    std::optional<std::uint32_t> expiry_s;  // from the record's timestamp
-    QoS qos = QoS::exactly_once;            // so a record from another protocol gets the subscription's QoS
+    std::optional<std::uint32_t> expiry_s;
+    QoS qos = QoS::exactly_once;  // so a record from another protocol gets the subscription's QoS
     std::optional<std::uint64_t> relayed_at;
     std::uint64_t number = 0;   // see kNumberHeader
     std::uint64_t version = 0;  // of two retained messages in linked meshes, the higher one stays

@@ -42,7 +42,7 @@ void SendWindow::erase(std::vector<Sent>::iterator sent) {
 }
 
 Publish SendWindow::publish_of(const MqttMessage& message, const DeliveryTerms& terms) const {
-    Publish publish = message.to_publish(core_.wire.version(), core_.context().wall_ms());
+    Publish publish = message.to_publish(core_.wire.version(), core_.context().ages.age_ms(message));
     publish.qos = terms.qos;
     publish.retain = terms.retain;
     publish.properties.subscription_ids = terms.identifiers;

@@ -86,6 +86,7 @@ struct SessionCore {
     // Adds the headers that only this node can set. `version` is a result of RetainedStore::version_for().
     void complete(RecordView& record, const MappedTopic& topic, const std::string& version) const {
         if (!version.empty()) record.headers.push_back({kVersionHeader, as_bytes(version)});
+        context().ages.stamp(record);
         if (topic.stamps_writer()) stamp_writer(record, terms.user);
     }
     // Completes "may not write".

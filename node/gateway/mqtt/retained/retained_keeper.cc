@@ -25,6 +25,10 @@ void RetainedKeeper::poll() {
         if (context_.now_ms() >= next_checkpoints_ms_ || (awaits_other_write_ && context_.has_sent_batch))
             add_checkpoints(batch);
     }
+    const std::string reading = batch.empty() && !mesh_.is_only_member() ? context_.ages.due_reading() : std::string();
+    if (!reading.empty())
+        batch.add(context_.wall_ms(), as_bytes(std::string(kClockKeyPrefix) + context_.options.node_name),
+                  as_bytes(reading));
     if (!batch.empty() && store_.need()) write(batch);
 }
 

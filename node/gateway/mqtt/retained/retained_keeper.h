@@ -1,6 +1,7 @@
-// Writes the copies that retained records lack, and the checkpoints, while this node is the keeper. Pure.
+// Writes the copies that retained records lack, and the checkpoints, while this node is the keeper. At any node it
+// writes the readings of MessageAges. Pure.
 //
-// Both stay true however late they are stored, so the times here only save writes.
+// All stay true however late they are stored, so the times here only save writes.
 #pragma once
 
 #include <map>

@@ -116,6 +116,7 @@ void RetainedStore::apply(const RecordView& stored) {
 }
 
 void RetainedStore::apply_note(std::string_view key, ByteView value) {
+    if (key.starts_with(kClockKeyPrefix)) context_.ages.on_reading(as_text(value));
     if (!key.starts_with(kCheckpointKeyPrefix)) return;
     const std::string topic(key.substr(kCheckpointKeyPrefix.size()));
     checkpoints_.erase(topic);
@@ -267,7 +268,7 @@ std::optional<MqttMessage> RetainedStore::message_within(const Slot& slot, const
         (value.place.is_exact() && value.place.point.offset < value.topic->end_in(horizon.ends, value.place.partition));
     if (!is_within) return std::nullopt;
     MqttMessage message = value.message();
-    if (message.is_expired(context_.wall_ms())) return std::nullopt;
+    if (context_.ages.is_expired(message)) return std::nullopt;
     return message;
 }
 
