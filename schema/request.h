@@ -28,6 +28,7 @@
 #include "schema/limits.h"
 #include "schema/links.h"
 #include "schema/many_partitions.h"
+#include "schema/mqtt_retained.h"
 #include "schema/mqtt_rules.h"
 #include "schema/operations.h"
 #include "schema/origin_cursors.h"
@@ -231,7 +232,8 @@ using RequestBody =
                  ClassicHeartbeatRequest, LeaveGroupRequest, DeleteOffsetsRequest, CreateLinkRequest, AlterLinkRequest,
                  DeleteLinkRequest, ListLinksRequest, OriginCursorsRequest, RevokeUserRequest, ListRevocationsRequest,
                  OriginHistoryRequest, AddMqttRuleRequest, RemoveMqttRuleRequest, ListMqttRulesRequest, GetKeyRequest,
-                 CreateInvitationRequest, DeleteInvitationRequest, ListInvitationsRequest, EnrolRequest>;
+                 CreateInvitationRequest, DeleteInvitationRequest, ListInvitationsRequest, EnrolRequest, FindMqttTopicRequest,
+                 ReadMqttRetainedRequest>;
 
 struct Request {
     std::uint64_t correlation_id = 0;

@@ -21,6 +21,7 @@
 #include "schema/last_values.h"
 #include "schema/links.h"
 #include "schema/many_partitions.h"
+#include "schema/mqtt_retained.h"
 #include "schema/mqtt_rules.h"
 #include "schema/operations.h"
 #include "schema/origin_cursors.h"
@@ -235,7 +236,8 @@ using ResponseBody = std::variant<HelloResponse, MetadataResponse, TopicResponse
                                   RemoveUserResponse, ListUsersResponse, MovesResponse, ForceQuorumResponse, DiagnosticsResponse,
                                   ProduceManyResponse, FetchManyResponse, CompactResponse, TransactionResponse, ListTransactionsResponse,
                                   JoinGroupResponse, SyncGroupResponse, LinkResponse, ListLinksResponse, OriginCursorsResponse,
-                                  RevocationsResponse, OriginHistoryResponse, MqttRulesResponse, GetKeyResponse, InvitationsResponse>;
+                                  RevocationsResponse, OriginHistoryResponse, MqttRulesResponse, GetKeyResponse, InvitationsResponse,
+                                  FindMqttTopicResponse, MqttRetainedResponse>;
 
 struct Response {
     std::uint64_t correlation_id = 0;

@@ -35,7 +35,11 @@ struct Broker::Parts {
         cluster.connect(forgetting_rules);
         peers.connect(fencing);
         responder.connect(events);
-        responder.connect(produce_many, fetch_many, get_key, tombstones);
+        responder.connect(PartOf::produce_many, produce_many);
+        responder.connect(PartOf::fetch_many, fetch_many);
+        responder.connect(PartOf::get_key, get_key);
+        responder.connect(PartOf::tombstone_check, tombstones);
+        responder.connect(PartOf::mqtt_retained, mqtt_messages);
         writes.connect(appender, checkpointer, completion);
         appender.connect(replicas);
         reads.connect(copies);
@@ -161,6 +165,7 @@ struct Broker::Parts {
     FetchManyService fetch_many{context, responder, authorizer, forwarder, router, fetch, link_cycles};
     GetKeyService get_key{context,   responder, cluster,     voter_lookups, authorizer,
                           forwarder, router,    key_lookups, stray_keys};
+    MqttMessageService mqtt_messages{context, responder, cluster, authorizer, mqtt_rules, forwarder, router, fetch};
     QuorumService quorum{context, cluster, responder, survey, recovery};
     MetadataService metadata{context,   responder, cluster,   voter_lookups, fencing,
                              directory, describer, forwarder, router,        authorizer};
@@ -205,12 +210,12 @@ struct Broker::Parts {
                                         {fencing, replicas, applier, user_applier, revocations, balancer, stale_topics,
                                          quorum, links, mqtt_rules, invitations}};
     RequestDispatcher requests{
-        context, responder, authorizer, client_facts, router, {recovery,     topics,      moves,        produce,
-                                                               fetch,        metadata,    groups,       health,
-                                                               user_service, diagnostics, balancer,     quorum,
-                                                               purges,       compactions, produce_many, fetch_many,
-                                                               links,        mqtt_rules,  get_key,      invitations,
-                                                               write_fences}};
+        context, responder, authorizer, client_facts, router, {recovery,     topics,       moves,        produce,
+                                                               fetch,        metadata,     groups,       health,
+                                                               user_service, diagnostics,  balancer,     quorum,
+                                                               purges,       compactions,  produce_many, fetch_many,
+                                                               links,        mqtt_rules,   get_key,      invitations,
+                                                               write_fences, mqtt_messages}};
     PeerDispatcher peer_messages{
         context,
         notes,

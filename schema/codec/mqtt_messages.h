@@ -1,4 +1,4 @@
-// The requests about MQTT rules, and their fields by their names on the wire.
+// The requests about MQTT's rules and messages, and their fields by their names on the wire.
 #pragma once
 
 #include "schema/codec/api.h"
@@ -10,6 +10,8 @@ inline constexpr std::array kMqttApis{
     api<AddMqttRuleRequest, MqttRulesResponse>("add_mqtt_rule").since(2),
     api<RemoveMqttRuleRequest, MqttRulesResponse>("remove_mqtt_rule").since(2),
     api<ListMqttRulesRequest, MqttRulesResponse>("list_mqtt_rules").since(2).read_only(),
+    api<FindMqttTopicRequest, FindMqttTopicResponse>("find_mqtt_topic").since(2).read_only(),
+    api<ReadMqttRetainedRequest, MqttRetainedResponse>("read_mqtt_retained").since(2).read_only(),
 };
 
 // The mesh's register and backups hold rules in this form, too.
@@ -28,5 +30,24 @@ template <>
 inline constexpr auto kFields<MqttRulesResponse> =
     Table{required("rules", &MqttRulesResponse::rules), optional("file_rules", &MqttRulesResponse::file_rules),
           optional("changed", &MqttRulesResponse::changed)};
+
+template <>
+inline constexpr auto kFields<FindMqttTopicRequest> =
+    Table{required("mqtt_topic", &FindMqttTopicRequest::mqtt_topic), optional("retain", &FindMqttTopicRequest::retain)};
+template <>
+inline constexpr auto kFields<FindMqttTopicResponse> =
+    Table{required("topic", &FindMqttTopicResponse::topic), required("exists", &FindMqttTopicResponse::exists),
+          required("replicas", &FindMqttTopicResponse::replicas)};
+template <>
+inline constexpr auto kFields<ReadMqttRetainedRequest> =
+    Table{required("filter", &ReadMqttRetainedRequest::filter), optional("offset", &ReadMqttRetainedRequest::offset)};
+template <>
+inline constexpr auto kFields<MqttRetainedChange> =
+    Table{required("mqtt_topic", &MqttRetainedChange::mqtt_topic), required("value", &MqttRetainedChange::value),
+          required("topic", &MqttRetainedChange::topic), required("timestamp_ms", &MqttRetainedChange::timestamp_ms)};
+template <>
+inline constexpr auto kFields<MqttRetainedResponse> =
+    Table{required("changes", &MqttRetainedResponse::changes), required("next", &MqttRetainedResponse::next),
+          optional("more", &MqttRetainedResponse::more)};
 
 }  // namespace sedge::codec

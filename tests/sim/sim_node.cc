@@ -78,7 +78,7 @@ std::string describe(const std::string& connection, ByteView frame) {
     std::visit([&](const auto& api) {
         if constexpr (requires { api.topic; }) text += " " + std::string(api.topic);
         if constexpr (requires { api.merge_answers; }) text += api.partition ? "/" + std::to_string(api.partition->value) : "/any";
-        if constexpr (requires { api.offset; }) text += "/" + std::to_string(api.partition.value) + " at " + std::to_string(api.offset.value);
+        if constexpr (requires { api.offset; api.partition; }) text += "/" + std::to_string(api.partition.value) + " at " + std::to_string(api.offset.value);
     }, request->body);
     return text;
 }

@@ -101,9 +101,9 @@ class MissingPermission {
     }
 
     // The responses to these show only what the sender may see.
-    Missing operator()(
-        const OneOf<HelloRequest, MetadataRequest, ClusterInfoRequest, ClusterHealthRequest, ListGroupsRequest,
-                    ListMovesRequest, ListTransactionsRequest> auto& /*request*/) const {
+    Missing operator()(const OneOf<HelloRequest, MetadataRequest, ClusterInfoRequest, ClusterHealthRequest,
+                                   ListGroupsRequest, ListMovesRequest, ListTransactionsRequest, FindMqttTopicRequest,
+                                   ReadMqttRetainedRequest> auto& /*request*/) const {
         return std::nullopt;
     }
 

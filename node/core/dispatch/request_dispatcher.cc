@@ -157,6 +157,9 @@ void RequestDispatcher::serve(Now now, const ConnectionId& from, const Request& 
             [&](const OneOf<AddMqttRuleRequest, RemoveMqttRuleRequest> auto& body) {
                 if (admit_admin(from, id)) to_.mqtt_rules.on_request(now, from, id, body);
             },
+            [&](const OneOf<FindMqttTopicRequest, ReadMqttRetainedRequest> auto& body) {
+                if (admit_other(from, id)) to_.mqtt_messages.on_request(now, from, id, body);
+            },
             [&](const ListMqttRulesRequest& body) {
                 if (admit_other(from, id)) to_.mqtt_rules.on_request(now, from, id, body);
             },

@@ -23,6 +23,7 @@
 #include "node/core/requests/many/produce_many_service.h"
 #include "node/core/requests/metadata_service.h"
 #include "node/core/requests/move_service.h"
+#include "node/core/requests/mqtt_message_service.h"
 #include "node/core/requests/produce_service.h"
 #include "node/core/requests/quorum_service.h"
 #include "node/core/requests/request_router.h"
@@ -54,6 +55,7 @@ struct RequestReceivers {
     GetKeyService& get_key;
     Invitations& invitations;
     WriteFences& fences;
+    MqttMessageService& mqtt_messages;
 };
 
 class RequestDispatcher {

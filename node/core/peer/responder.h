@@ -33,13 +33,7 @@ class Responder {
     Responder(const BrokerOptions& options, const Lifecycle& lifecycle, PeerSender& peers, std::vector<Send>& effects);
     // Required before the first reject().
     void connect(LimitListener& limits) { limits_ = &limits; }
-    void connect(PartListener& produce_many, PartListener& fetch_many, PartListener& get_key,
-                 PartListener& tombstone_check) {
-        produce_many_ = &produce_many;
-        fetch_many_ = &fetch_many;
-        get_key_ = &get_key;
-        tombstone_check_ = &tombstone_check;
-    }
+    void connect(PartOf request, PartListener& listener) { listeners_[request] = &listener; }
 
     // A response that does not fit a frame becomes the error record_too_large.
     void respond(const ConnectionId& to, std::uint64_t correlation_id, const ResponseBody& body);
@@ -65,21 +59,14 @@ class Responder {
     const ResponseQueue& queue() const { return queue_; }
 
   private:
-    PartListener& listener_of(const ConnectionId& part) const {
-        if (part.part_of == PartOf::get_key) return *get_key_;
-        if (part.part_of == PartOf::tombstone_check) return *tombstone_check_;
-        return *(part.part_of == PartOf::produce_many ? produce_many_ : fetch_many_);
-    }
+    PartListener& listener_of(const ConnectionId& part) const { return *listeners_.at(part.part_of); }
 
     const BrokerOptions& options_;
     const Lifecycle& lifecycle_;
     PeerSender& peers_;
     std::vector<Send>& effects_;
     LimitListener* limits_ = nullptr;
-    PartListener* produce_many_ = nullptr;
-    PartListener* fetch_many_ = nullptr;
-    PartListener* get_key_ = nullptr;
-    PartListener* tombstone_check_ = nullptr;
+    std::map<PartOf, PartListener*> listeners_;
     ClientAccounts accounts_;
     ResponseQueue queue_{accounts_};
     std::map<ErrorCode, std::uint64_t> errors_;

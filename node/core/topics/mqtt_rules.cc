@@ -62,8 +62,18 @@ bool MqttRules::stores_in(std::string_view topic) const {
     const auto names_topic = [topic](const MqttRule& rule) { return rule.topic == topic; };
     if (std::ranges::any_of(rules_, names_topic) || std::ranges::any_of(options_.mqtt_file_rules, names_topic))
         return true;
-    const auto has_port = [](const Member& each) { return !label_of(each, kMqttLabel).empty(); };
-    return topic == mqtt::kDefaultTopic && std::ranges::any_of(cluster_.members(), has_port);
+    return topic == mqtt::kDefaultTopic && has_port();
+}
+
+bool MqttRules::has_port() const {
+    return std::ranges::any_of(cluster_.members(),
+                               [](const Member& each) { return !label_of(each, kMqttLabel).empty(); });
+}
+
+std::vector<MqttRule> MqttRules::all() const {
+    std::vector<MqttRule> rules = rules_;
+    rules.insert(rules.end(), options_.mqtt_file_rules.begin(), options_.mqtt_file_rules.end());
+    return rules;
 }
 
 void MqttRules::add_problems(Now /*now*/, std::vector<HealthProblem>& all) const {

@@ -47,6 +47,10 @@ class MqttRules final : public Part, public ProblemSource {
 
     // Rises with each change of the rules.
     std::uint64_t version() const { return version_; }
+    // The mesh's rules, and then those of this node's file.
+    std::vector<MqttRule> all() const;
+    // Whether some member has an MQTT port.
+    bool has_port() const;
     // True if MQTT messages go to a topic of this name, as far as this node can tell.
     bool stores_in(std::string_view topic) const;
 

@@ -104,6 +104,8 @@ std::vector<PermissionRow> permission_rows() {
         {AddMqttRuleRequest{"a/#/b", "t"}, "a", invalid_config},
         {RemoveMqttRuleRequest{"a"}, "a"},
         {ListMqttRulesRequest{}, "apnM"},
+        {FindMqttTopicRequest{"a"}, "apnM"},
+        {ReadMqttRetainedRequest{"#"}, "apnM"},
         {CreateInvitationRequest{"fleet"}, "a", bad_request},
         {DeleteInvitationRequest{"fleet"}, "a"},
         {ListInvitationsRequest{}, "a"},
