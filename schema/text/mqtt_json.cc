@@ -35,6 +35,32 @@ std::string mqtt_client_change_json(std::string_view id, bool changed, JsonStyle
     return json_views::document({{"id", id}, {"changed", changed}}, style);
 }
 
+std::string mqtt_retained_json(const mqtt::RetainedListing& listing, std::size_t limit, JsonStyle style) {
+    auto messages = json_views::Json::array();
+    for (const auto& [name, each] : listing.messages()) {
+        if (messages.size() == limit) break;
+        json_views::Json view{{"mqtt_topic", name}};
+        view.update(
+            json_views::record_view(each.topic, {}, {}, {each.timestamp_ms, std::nullopt, ByteView(each.value), {}}));
+        for (const char* field : {"partition", "offset", "key", "headers"}) view.erase(field);
+        messages.push_back(std::move(view));
+    }
+    const bool has_more = listing.messages().size() > limit || !listing.beyond().empty();
+    return json_views::document({{"messages", std::move(messages)}, {"more", has_more}}, style);
+}
+
+std::string mqtt_published_json(std::string_view mqtt_topic, std::string_view topic, PartitionIndex partition,
+                                Offset offset, JsonStyle style) {
+    return json_views::document(
+        {{"mqtt_topic", mqtt_topic}, {"topic", topic}, {"partition", partition.value}, {"offset", offset.value}},
+        style);
+}
+
+std::string mqtt_cleared_json(const std::vector<std::string>& cleared, const std::vector<std::string>& refused,
+                              JsonStyle style) {
+    return json_views::document({{"cleared", cleared}, {"refused", refused}}, style);
+}
+
 std::string mqtt_rules_json(const MqttRulesResponse& response, JsonStyle style) {
     auto rules = json_views::Json::array();
     for (const auto& [list, source] : {std::pair(&response.rules, "mesh"), std::pair(&response.file_rules, "file")}) {

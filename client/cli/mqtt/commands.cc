@@ -8,7 +8,7 @@
 namespace sedge::cli {
 
 void add_mqtt_commands(CLI::App& app, Context& context) {
-    auto* noun = add(app, "mqtt", "Manage MQTT's rules and devices", "sedge mqtt client list");
+    auto* noun = add(app, "mqtt", "Manage MQTT's rules, devices and retained messages", "sedge mqtt client list");
     noun->require_subcommand(1);
     const auto arguments = std::make_shared<MqttArguments>();
 
@@ -25,6 +25,28 @@ void add_mqtt_commands(CLI::App& app, Context& context) {
     auto* removing = add(*rule, "remove", "Remove a rule; its topic stays", "sedge mqtt rule remove 'plant/#'");
     removing->add_option("filter", arguments->filter, "The rule's filter")->required();
     run(removing, context, arguments, mqtt_rule_remove);
+
+    auto* publishing = add(*noun, "publish", "Send a message to the subscribers of an MQTT topic",
+                           "sedge mqtt publish boiler/setpoint 60 --retain",
+                           "The rules choose the topic that stores the message. Each subscriber gets it with the QoS "
+                           "of its subscription.");
+    publishing->add_option("mqtt_topic", arguments->mqtt_topic, "The MQTT topic")->required();
+    publishing->add_option("value", arguments->value, "The payload")->required();
+    publishing->add_flag("-r,--retain", arguments->retain,
+                         "Keep it for later subscribers; an empty value clears the retained message");
+    run(publishing, context, arguments, mqtt_publish);
+
+    auto* retained =
+        add(*noun, "retained", "See and clear the messages that new subscribers get first", "sedge mqtt retained list");
+    retained->require_subcommand(1);
+    auto* listing =
+        add(*retained, "list", "List the retained messages that you may read", "sedge mqtt retained list 'boiler/#'");
+    listing->add_option("filter", arguments->filter, "An MQTT topic filter; by default #");
+    run(listing, context, arguments, mqtt_retained_list);
+    auto* clearing = add(*retained, "clear", "Clear the retained messages that match a filter",
+                         "sedge mqtt retained clear 'boiler/#'", "Subscribers get an empty message for each.");
+    clearing->add_option("filter", arguments->filter, "An MQTT topic filter, with + and #")->required();
+    run(clearing, context, arguments, mqtt_retained_clear);
 
     auto* client = add(*noun, "client", "See and manage the sessions of devices", "sedge mqtt client list");
     client->require_subcommand(1);

@@ -1,4 +1,4 @@
-// `sedge mqtt rule ...` and `sedge mqtt client ...`. Each function returns an ExitCode.
+// `sedge mqtt ...`. Each function returns an ExitCode.
 #pragma once
 
 #include <string>
@@ -17,11 +17,17 @@ void add_mqtt_commands(CLI::App& app, Context& context);
 struct MqttArguments {
     std::string filter, topic;  // of a rule
     std::string client_id;
+    std::string mqtt_topic, value;  // of a message
+    bool retain = false;
 };
 
 int mqtt_rule_add(const Context& context, const MqttArguments& arguments);
 int mqtt_rule_list(const Context& context, const MqttArguments& arguments);
 int mqtt_rule_remove(const Context& context, const MqttArguments& arguments);
+
+int mqtt_publish(const Context& context, const MqttArguments& arguments);
+int mqtt_retained_list(const Context& context, const MqttArguments& arguments);
+int mqtt_retained_clear(const Context& context, const MqttArguments& arguments);
 
 int mqtt_client_list(const Context& context, const MqttArguments& arguments);
 int mqtt_client_describe(const Context& context, const MqttArguments& arguments);

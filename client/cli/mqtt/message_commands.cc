@@ -1,0 +1,192 @@
+// `sedge mqtt publish` and `sedge mqtt retained ...`: the work.
+#include <algorithm>
+#include <chrono>
+#include <thread>
+
+#include "client/cli/backup/mesh_calls.h"
+#include "client/cli/clocks.h"
+#include "client/cli/mqtt/commands.h"
+#include "client/cli/output/complaint.h"
+#include "client/cli/output/output.h"
+#include "client/cli/output/table.h"
+#include "client/producer.h"
+#include "schema/mqtt/retained_record.h"
+#include "schema/mqtt/topic_names.h"
+#include "schema/text/mqtt_json.h"
+#include "schema/util/printable.h"
+
+namespace sedge::cli {
+namespace {
+
+constexpr std::uint64_t kListedWithinMs = 5'000, kListAgainMs = 20;
+
+class MqttMessages {
+  public:
+    // `context` has its time-out given.
+    explicit MqttMessages(const Context& context)
+        : context_(context),
+          mesh_(context),
+          producer_(context.connect_options(), {.delivery_timeout_ms = context.timeout_ms}) {}
+
+    // Creates the topic if it is missing.
+    Result<std::string> topic_for(const std::string& name, bool retain);
+    std::future<Delivery> send(const std::string& topic, const std::string& name, std::string_view value, bool retain);
+    // Brings listing() up to date. Each call must have the same filter.
+    Status list(const std::string& filter);
+    const mqtt::RetainedListing& listing() const { return listing_; }
+    // A node retains a record a moment after it is stored. False if the listing has not changed for all names by then.
+    bool await_listing(const std::string& filter, std::vector<std::string> names, std::string_view value);
+
+  private:
+    Reply call(const RequestBody& request);
+
+    const Context& context_;
+    backup::MeshCalls mesh_;
+    Producer producer_;
+    mqtt::RetainedListing listing_;
+    const std::uint64_t timestamp_ms_ = unix_time_ms();
+};
+
+Reply MqttMessages::call(const RequestBody& request) {
+    Reply reply = mesh_.call({}, request);
+    if (reply.status.code == ErrorCode::unknown_api)
+        reply.status.message = "the node is too old for this command; upgrade it";
+    return reply;
+}
+
+Result<std::string> MqttMessages::topic_for(const std::string& name, bool retain) {
+    const Reply reply = call(FindMqttTopicRequest{name, retain});
+    if (!reply.status.ok()) return reply.status;
+    const auto& found = std::get<FindMqttTopicResponse>(reply.body);
+    if (found.exists) return found.topic;
+    Status status = call(CreateTopicRequest{found.topic, 1, found.replicas, {{"max_batch_bytes", "4MB"}}}).status;
+    if (status.ok() || status.code == ErrorCode::topic_exists) return found.topic;
+    status.message = "the topic '" + found.topic + "' must be created first: " + status.message;
+    return status;
+}
+
+std::future<Delivery> MqttMessages::send(const std::string& topic, const std::string& name, std::string_view value,
+                                         bool retain) {
+    ProducerRecord record{topic, as_bytes(name), as_bytes(value), {}, timestamp_ms_};
+    if (retain) record.headers.push_back({mqtt::kRetainHeader, as_bytes("1")});
+    return producer_.submit(record);
+}
+
+Status MqttMessages::list(const std::string& filter) {
+    for (;;) {
+        const Reply reply = call(ReadMqttRetainedRequest{filter, listing_.position()});
+        if (!reply.status.ok()) return reply.status;
+        const auto& page = std::get<MqttRetainedResponse>(reply.body);
+        listing_.add(page);
+        if (!page.more) return {};
+    }
+}
+
+// A device may have replaced the message already. A user that may only write cannot look.
+bool MqttMessages::await_listing(const std::string& filter, std::vector<std::string> names, std::string_view value) {
+    const auto is_listed = [&](const std::string& name) {
+        const auto found = listing_.messages().find(name);
+        if (found == listing_.messages().end()) return value.empty();
+        return as_text(found->second.value) == value || found->second.timestamp_ms > timestamp_ms_;
+    };
+    for (const std::uint64_t deadline_ms = monotonic_ms() + kListedWithinMs; !names.empty();) {
+        if (const Status status = list(filter); !status.ok()) return status.code == ErrorCode::not_authorized;
+        if (std::erase_if(names, is_listed) != 0) continue;
+        if (monotonic_ms() >= deadline_ms) return false;
+        std::this_thread::sleep_for(std::chrono::milliseconds(kListAgainMs));
+    }
+    return true;
+}
+
+Context with_given_timeout(Context context) {
+    context.timeout_given = true;
+    return context;
+}
+
+int complain_of_listing() {
+    complain(
+        "the change is stored, but the retained messages do not show it yet; `sedge cluster health` tells whether a "
+        "node with an "
+        "MQTT port is down, or the retained messages are at their limit");
+    return kLeftUndone;
+}
+
+std::optional<int> refuse_mqtt_filter(const std::string& filter) {
+    const auto problem = mqtt::topic_filter_problem(filter);
+    if (!problem) return std::nullopt;
+    return refuse_usage("the MQTT topic filter '" + std::string(excerpt(filter)) +
+                        "' is invalid: " + std::string(*problem));
+}
+
+}  // namespace
+
+int mqtt_publish(const Context& context, const MqttArguments& arguments) {
+    const std::string& name = arguments.mqtt_topic;
+    const std::string quoted = "'" + std::string(excerpt(name)) + "'";
+    if (const auto problem = mqtt::topic_name_problem(name))
+        return refuse_usage("the MQTT topic " + quoted + " is invalid: " + std::string(*problem));
+    const Context timed = with_given_timeout(context);
+    MqttMessages messages(timed);
+    const Result<std::string> topic = messages.topic_for(name, arguments.retain);
+    if (!topic.ok()) return report_failure(context, "publish to " + quoted, topic.status());
+    const Delivery stored = messages.send(*topic, name, arguments.value, arguments.retain).get();
+    if (!stored.status.ok()) return report_failure(context, "publish to " + quoted, stored.status);
+    const std::string text =
+        context.json
+            ? mqtt_published_json(name, *topic, stored.partition, stored.offset, JsonStyle::indented)
+            : printable(quoted) + " stored in " + *topic + ", partition " + std::to_string(stored.partition.value) +
+                  ", offset " + std::to_string(stored.offset.value) + "\n";
+    if (!print(text)) return kLeftUndone;
+    return !arguments.retain || messages.await_listing(name, {name}, arguments.value) ? kDone : complain_of_listing();
+}
+
+int mqtt_retained_list(const Context& context, const MqttArguments& arguments) {
+    const std::string filter = arguments.filter.empty() ? "#" : arguments.filter;
+    if (const auto code = refuse_mqtt_filter(filter)) return *code;
+    const Context timed = with_given_timeout(context);
+    MqttMessages messages(timed);
+    if (const Status status = messages.list(filter); !status.ok())
+        return report_failure(context, "list the retained messages", status);
+    if (context.json)
+        return print(mqtt_retained_json(messages.listing(), SIZE_MAX, JsonStyle::indented)) ? kDone : kLeftUndone;
+    Table table({"MQTT TOPIC", "TOPIC", "VALUE"});
+    for (const auto& [name, each] : messages.listing().messages())
+        table.row({name, each.topic, std::string(as_text(each.value))});
+    return print(table.text(context.display)) ? kDone : kLeftUndone;
+}
+
+// Each name is authorized by itself, because one forbidden key would fail its whole batch.
+int mqtt_retained_clear(const Context& context, const MqttArguments& arguments) {
+    constexpr std::string_view kWhat = "clear the retained messages";
+    if (const auto code = refuse_mqtt_filter(arguments.filter)) return *code;
+    const Context timed = with_given_timeout(context);
+    MqttMessages messages(timed);
+    if (const Status status = messages.list(arguments.filter); !status.ok())
+        return report_failure(context, kWhat, status);
+    std::vector<std::string> cleared, refused;
+    std::vector<std::future<Delivery>> deliveries;
+    Status refusal;
+    for (const auto& [name, each] : messages.listing().messages()) {
+        const Result<std::string> topic = messages.topic_for(name, true);
+        if (topic.ok()) {
+            deliveries.push_back(messages.send(*topic, name, "", true));
+        } else if (topic.status().code == ErrorCode::not_authorized) {
+            refusal = topic.status();
+        } else {
+            return report_failure(context, kWhat, topic.status());
+        }
+        (topic.ok() ? cleared : refused).push_back(name);
+    }
+    for (std::future<Delivery>& each : deliveries) {
+        if (const Status status = each.get().status; !status.ok()) return report_failure(context, kWhat, status);
+    }
+    const std::string count =
+        std::to_string(cleared.size()) + (cleared.size() == 1 ? " retained message" : " retained messages");
+    if (!print(context.json ? mqtt_cleared_json(cleared, refused, JsonStyle::indented) : count + " cleared\n"))
+        return kLeftUndone;
+    if (!messages.await_listing(arguments.filter, cleared, "")) return complain_of_listing();
+    return refused.empty() ? kDone
+                           : report_failure(context, "clear " + std::to_string(refused.size()) + " more", refusal);
+}
+
+}  // namespace sedge::cli
