@@ -1,10 +1,12 @@
-// The routes about MQTT clients and rules. Clients are read from the topic of sessions, so any node serves them.
+// The routes about MQTT clients, rules and retained messages. All are read from the mesh, so any node serves them.
 #include <memory>
 
 #include "node/gateway/http_api/api_call.h"
 #include "node/gateway/http_api/http_limits.h"
 #include "node/gateway/http_api/routes.h"
 #include "node/gateway/session/fetching.h"
+#include "schema/mqtt/retained_record.h"
+#include "schema/msgpack.h"
 #include "schema/text/mqtt_json.h"
 #include "schema/topics/mqtt_topics.h"
 
@@ -186,11 +188,72 @@ void remove_mqtt_rule(ApiCall& call) {
     respond_with_mqtt_rules(call, RemoveMqttRuleRequest{call.arguments().required_text("filter")});
 }
 
+// A range may turn out to hold only messages that were cleared.
+void read_retained(ApiCall& call, std::string_view filter, const std::shared_ptr<sedge::mqtt::RetainedListing>& listing,
+                   std::size_t limit) {
+    call.ask<MqttRetainedResponse>(ReadMqttRetainedRequest{filter, listing->position()},
+                                   [&call, filter, listing, limit](const MqttRetainedResponse& page) {
+                                       listing->add(page);
+                                       if (!page.more) {
+                                           if (!listing->messages().empty() || listing->beyond().empty())
+                                               return call.respond(mqtt_retained_json(*listing, limit));
+                                           *listing = sedge::mqtt::RetainedListing(listing->beyond(),
+                                                                                   http_limits::kDefaultReadBytes);
+                                       }
+                                       read_retained(call, filter, listing, limit);
+                                   });
+}
+
+void list_retained(ApiCall& call) {
+    Arguments& arguments = call.arguments();
+    const std::string first = std::string(arguments.text("after").value_or("")) + '\0';
+    const std::uint64_t limit =
+        arguments.number("limit", 1, http_limits::kMaxPageItems).value_or(http_limits::kDefaultPageItems);
+    read_retained(call, arguments.text("filter").value_or("#"),
+                  std::make_shared<sedge::mqtt::RetainedListing>(first, http_limits::kDefaultReadBytes),
+                  static_cast<std::size_t>(limit));
+}
+
+void produce_retained(ApiCall& call, const std::string& topic, std::string_view name, std::string_view value) {
+    Buffer headers;
+    MsgpackWriter writer(headers);
+    writer.map(1);
+    writer.str(sedge::mqtt::kRetainHeader);
+    writer.str("1");
+    ProduceRequest request;
+    request.topic = topic;
+    request.key = as_bytes(name);
+    request.value = as_bytes(value);
+    request.headers = headers;
+    call.ask<ProduceResponse>(request, [&call, topic, name](const ProduceResponse& stored) {
+        call.respond(mqtt_published_json(name, topic, stored.partition, stored.offset));
+    });
+}
+
+template <bool kClears>
+void set_retained(ApiCall& call) {
+    const std::string_view name = call.arguments().required_text("mqtt_topic");
+    const std::string_view value = kClears ? std::string_view("") : call.request().body;
+    call.ask<FindMqttTopicResponse>(FindMqttTopicRequest{name, true}, [&call, name,
+                                                                       value](const FindMqttTopicResponse& found) {
+        if (found.exists) return produce_retained(call, found.topic, name, value);
+        call.send(CreateTopicRequest{found.topic, 1, found.replicas, {{"max_batch_bytes", "4MB"}}},
+                  [&call, topic = found.topic, name, value](const Reply& reply) {
+                      const Status status = reply.status();
+                      status.ok() || status.code == ErrorCode::topic_exists ? produce_retained(call, topic, name, value)
+                                                                            : call.fail(status);
+                  });
+    });
+}
+
 constexpr Route kMqttRoutes[] = {
     {"GET", "/mqtt/clients", list_mqtt_clients},
     {"GET", "/mqtt/clients/{client}", describe_mqtt_client},
     {"DELETE", "/mqtt/clients/{client}", take_mqtt_client<true>},
     {"POST", "/mqtt/clients/{client}/disconnect", take_mqtt_client<false>},
+    {"GET", "/mqtt/retained", list_retained},
+    {"PUT", "/mqtt/retained", set_retained<false>, Route::Kind::with_records},
+    {"DELETE", "/mqtt/retained", set_retained<true>},
     {"GET", "/mqtt/rules", list_mqtt_rules},
     {"POST", "/mqtt/rules", add_mqtt_rule},
     {"DELETE", "/mqtt/rules", remove_mqtt_rule},

@@ -11,6 +11,7 @@ import { linkPage, linksPage } from "./link_pages.js";
 import { meshPage } from "./mesh_page.js";
 import { plotPage } from "./plot_page.js";
 import { recordsPage } from "./records_page.js";
+import { retainedPage } from "./retained_page.js";
 import { signInPage } from "./sign_in_page.js";
 import { topicPage, topicsPage } from "./topic_pages.js";
 import { transactionsPage } from "./transactions_page.js";
@@ -48,6 +49,7 @@ function pageAt([section, name, part]) {
   if (section === "groups") return name ? groupPage(history, name) : groupsPage(history);
   if (section === "transactions") return transactionsPage();
   if (section === "devices") return devicesPage();
+  if (section === "retained") return retainedPage();
   if (section === "links") return name ? linkPage(history, name) : linksPage(history);
   return meshPage(session, history);
 }

@@ -1,4 +1,4 @@
-// The forms that change something: a new record, a key's value, and a topic's setting.
+// The forms that change something: a new record, a key's value, a retained message, and a topic's setting.
 
 import { change, fitsPath, get } from "./api.js";
 import { html } from "./dom.js";
@@ -132,6 +132,27 @@ export function deleteKey(topic, record, onDone) {
   openDialog(`Delete ${format.visible(record.key)}?`,
     [html("p", {}, "Readers get a tombstone, and compaction removes the key's values."), key.element],
     "Delete", async () => onDone(`Deleted at ${placeOf(await key.send("DELETE"))}.`));
+  document.querySelector("dialog .controls [type=button]").focus();
+}
+
+/** @param {object} message to begin with, or {} @param {(outcome: string) => void} onDone */
+export function setRetained(message, onDone) {
+  const name = textInput({ name: "mqtt-topic", value: message.mqtt_topic, required: true });
+  const value = new ValueFields(message);
+  openDialog("Set a retained message",
+    [field("MQTT topic", name), value.element, hint("Subscribers get it at once, and each new subscriber gets it first.")],
+    "Publish", async () => {
+      await change("PUT", ["mqtt", "retained"], { query: { mqtt_topic: name.value }, body: value.bytes() });
+      onDone(`Published to ${format.visible(name.value)}.`);
+    });
+}
+
+/** @param {string} name @param {(outcome: string) => void} onDone */
+export function clearRetained(name, onDone) {
+  openDialog(`Clear ${format.visible(name)}?`, [html("p", {}, "Its subscribers get an empty message.")], "Clear", async () => {
+    await change("DELETE", ["mqtt", "retained"], { query: { mqtt_topic: name } });
+    onDone(`Cleared ${format.visible(name)}.`);
+  });
   document.querySelector("dialog .controls [type=button]").focus();
 }
 
