@@ -81,14 +81,25 @@ Status MqttRestore::restore_sessions(std::size_t copy, const PartitionAddress& t
 void MqttRestore::name_new_topic(RecordView& record) {
     const auto header = std::ranges::find(record.headers, mqtt::kStoredInHeader, &RecordHeader::name);
     if (header == record.headers.end()) return;
-    const std::string topic(as_text(header->value).substr(0, as_text(header->value).find('/')));
-    const auto [place, is_new] = places_.try_emplace(topic);
+    const std::string& place = place_in(as_text(header->value).substr(0, as_text(header->value).find('/')));
+    header->value = as_bytes(place);
+    if (place.empty()) record.headers.erase(header);
+}
+
+const std::string& MqttRestore::place_in(std::string_view topic) {
+    const auto [place, is_new] = places_.try_emplace(std::string(topic));
     if (is_new) {
-        if (const auto found = admin_.describe_topic(topic); found.ok())
+        if (const auto found = admin_.describe_topic(place->first); found.ok())
             place->second = mqtt::stored_in(topic, mqtt::tag_of(found->id));
     }
-    header->value = as_bytes(place->second);
-    if (place->second.empty()) record.headers.erase(header);
+    return place->second;
+}
+
+// A message that has only ended with its topic comes back with that. One that somebody has cleared does not.
+bool MqttRestore::is_newer(const RecordView& present) {
+    if (!present.value) return !present.headers.empty();
+    const std::optional<mqtt::StoredIn> holder = mqtt::stored_in_of(present);
+    return !holder || place_in(holder->topic) == mqtt::stored_in(holder->topic, holder->tag);
 }
 
 // Each batch is appended only where the topic was read to, so it replaces no newer message.
@@ -103,7 +114,9 @@ Status MqttRestore::restore_retained(std::size_t copy, const PartitionAddress& t
     });
     Offset position;
     for (int races = 0; status.ok() && !messages.empty();) {
-        status = mesh_.read_to_end(to, position, forget);
+        status = mesh_.read_to_end(to, position, [&](const RecordView& present) {
+            if (is_newer(present)) forget(present);
+        });
         BatchBuilder batch;
         for (const auto& [name, packed] : messages) {
             if (!batch.empty() && batch.size_bytes() + packed.size() > kMqttMergeBatchBytes) break;

@@ -25,7 +25,10 @@ class MqttRestore {
     Status append(const PartitionAddress& to, BatchBuilder& batch, std::optional<Offset> at);
     Status restore_sessions(std::size_t copy, const PartitionAddress& to);
     Status restore_retained(std::size_t copy, const PartitionAddress& to);
+    // The value of kStoredInHeader for the mesh's topic of this name; empty if it has none.
+    const std::string& place_in(std::string_view topic);
     void name_new_topic(RecordView& record);
+    bool is_newer(const RecordView& present);
 
     const Directory& directory_;
     const Manifest& manifest_;

@@ -84,6 +84,10 @@ Status RestoreRun::prepare(TopicPlan& topic) {
     if (topic.stage == TopicPlan::Stage::begun) return {};
     const TopicCopy& copy = manifest_.copies[topic.copy];
     const auto partitions = static_cast<std::uint32_t>(copy.partitions.size());
+    if (topic.must_grow) {
+        const auto grown = admin_.alter_topic(copy.name, {{"partitions", std::to_string(partitions)}});
+        if (!grown.ok()) return grown.status();
+    }
     const auto made = topic.stage == TopicPlan::Stage::missing
                           ? admin_.create_topic({copy.name, partitions, topic.replicas, topic.config})
                           : admin_.alter_topic(copy.name, topic.config);

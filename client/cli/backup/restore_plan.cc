@@ -203,16 +203,19 @@ Status RestorePlanner::find_stage(TopicPlan& topic, const TopicInfo& existing, b
         }
         return occupied;
     }
-    if (existing.partitions.size() != copy.partitions.size()) {
+    // A connected MQTT subscriber has its topic created again, with the default number of partitions.
+    const bool may_grow = topic.stage == Stage::empty && existing.partitions.size() < copy.partitions.size();
+    if (existing.partitions.size() != copy.partitions.size() && !may_grow) {
         return conflict(topic_text(copy) + " exists with " + counted(existing.partitions.size(), "partition") +
                         ", but has " + std::to_string(copy.partitions.size()) + " in the backup" + advice);
     }
     topic.id = existing.id;
+    topic.must_grow = may_grow;
     const PartitionInfo& first = existing.partitions.front();
     topic.replicas = static_cast<std::uint32_t>((first.moving_to.empty() ? first.replicas : first.moving_to).size());
 
     // A description may have stale offsets if a leader is slow, so the leaders have the last word.
-    for (std::uint32_t index = 0; index < copy.partitions.size(); ++index) {
+    for (std::uint32_t index = 0; index < existing.partitions.size(); ++index) {
         PartitionRestore partition(mesh_, directory_, manifest_, {topic.copy, {index}});
         if (topic.stage == Stage::empty) {
             const auto start = mesh_.offset_of(partition.address(), ListOffsetsRequest::At::start);

@@ -26,6 +26,7 @@ struct TopicPlan {
     std::uint32_t replicas = 1;
     TopicConfig config{};         // for when the topic is restored
     std::string restored_from{};  // empty: links and MQTT sessions take it for a new topic
+    bool must_grow = false;
 };
 
 struct RestorePlan {
