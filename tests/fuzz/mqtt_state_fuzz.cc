@@ -2,6 +2,7 @@
 #include "node/core/topics/mqtt_rules.h"
 #include "schema/mqtt/layout_record.h"
 #include "schema/mqtt/packed_record.h"
+#include "schema/mqtt/retained_record.h"
 #include "schema/mqtt/stored_client.h"
 #include "tests/fuzz/fuzz_input.h"
 
@@ -16,6 +17,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
         fuzz_require(mqtt::decode_seam(mqtt::encode_seam(*seam)) == seam, "a seam survives");
     if (const auto layout = mqtt::decode_layout(bytes))
         fuzz_require(mqtt::decode_layout(mqtt::encode_layout(*layout)) == layout, "a layout survives");
+    if (const auto checkpoint = mqtt::decode_checkpoint(bytes))
+        fuzz_require(mqtt::decode_checkpoint(mqtt::encode_checkpoint(*checkpoint)) == checkpoint,
+                     "a checkpoint survives");
+    const mqtt::RetainedPlace place = mqtt::decode_place(1, bytes);
+    fuzz_require(mqtt::decode_place(1, mqtt::encode_place(1, place)) == place, "a place survives");
     if (const auto rules = node::decode_mqtt_rules(bytes))
         fuzz_require(node::decode_mqtt_rules(node::encode_mqtt_rules(*rules)) == rules, "rules survive");
 

@@ -256,6 +256,25 @@ void EngineHost::use_core_time(gateway::EncodedRequest& request) const {
     request.header = std::move(header);
 }
 
+void EngineHost::submit(gateway::EncodedRequest request) {
+    const std::uint64_t term = request.stamp.fence.term;
+    const bool is_delayed = around_.batch_delay_us != 0 && term > StampedFence::kUnknownTerm;
+    if (is_delayed)
+        delays_us_[std::get<Request>(decode_request(request.header)).correlation_id] +=
+            around_.time.random.below(around_.batch_delay_us);
+    auto send = [alive = weak_from_this(), is_delayed, sent = std::move(request)]() mutable {
+        const auto host = alive.lock();
+        if (!host) return;
+        if (is_delayed) --host->delayed_batches_[sent.stamp.fence.term];
+        Site& site = host->around_.site;
+        site.send(host->node_, site.node(host->node_).nonce(), host->link_to_node_, std::move(sent.header),
+                  std::move(sent.body), sent.stamp);
+    };
+    if (!is_delayed) return send();
+    if (++delayed_batches_[term] > 1) around_.time.mark("batches sent ahead");
+    around_.time.later(around_.time.random.magnitude(1'000, around_.batch_delay_us), std::move(send));
+}
+
 void EngineHost::post(Event event) {
     events_.push_back(std::move(event));
     wake_at(0);
@@ -283,9 +302,7 @@ void EngineHost::poll() {
         gateway::EncodedRequest request = channel_.take_request();
         planter_.plant(request);
         use_core_time(request);
-        if (responds_itself(request)) continue;
-        around_.site.send(node_, node.nonce(), link_to_node_, std::move(request.header), std::move(request.body),
-                          request.stamp);
+        if (!responds_itself(request)) submit(std::move(request));
     }
 }
 

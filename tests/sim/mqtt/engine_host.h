@@ -73,11 +73,15 @@ struct MqttSurroundings {
     std::uint64_t produce_requests = 0;
     bool fails_metadata = false;  // as at a node that may not know all topics yet
     std::function<std::uint64_t(std::size_t node, const RequestBody&)> response_delay_us{};
+    // Each batch of publishes takes up to so long to its node, and its response as long, so they overtake each other.
+    std::uint64_t batch_delay_us = 0;
     std::uint64_t speed = 1;  // of the engines' monotonic clocks
     // What the nodes have reported: the connections before which a will was dropped, by their sockets' labels; and the
     // records that a node's subscribers skip, as "TOPIC/PARTITION@OFFSET".
     std::set<std::pair<std::string, std::uint64_t>> dropped_wills{};
     std::set<std::pair<std::size_t, std::string>> overtaken{};
+    // The names and payloads of retained publishes whose clients have not waited for an acknowledgement.
+    std::multiset<std::pair<std::string, std::string>> unconfirmed_retained{};
 };
 
 class EngineHost final : public std::enable_shared_from_this<EngineHost>, private mq::MqttEnvironment {
@@ -118,6 +122,7 @@ class EngineHost final : public std::enable_shared_from_this<EngineHost>, privat
     void read(mq::ConnectionNumber connection);
     void on_response(Buffer header, Buffer body);
     bool responds_itself(const gateway::EncodedRequest& request);
+    void submit(gateway::EncodedRequest request);
     void use_core_time(gateway::EncodedRequest& request) const;
     void wake_at(std::uint64_t time_us);
     void poll();
@@ -130,7 +135,8 @@ class EngineHost final : public std::enable_shared_from_this<EngineHost>, privat
     mq::MqttBroker broker_;
     std::map<mq::ConnectionNumber, Connection> connections_;
     std::vector<Event> events_;
-    std::map<std::uint64_t, std::uint64_t> delays_us_;  // by correlation id
+    std::map<std::uint64_t, std::uint64_t> delays_us_;      // by correlation id
+    std::map<std::uint64_t, std::size_t> delayed_batches_;  // by the term of their partition
     mq::ConnectionNumber last_connection_ = 0;
     std::uint64_t wake_us_ = kNever;
     std::uint64_t access_version_ = 0;

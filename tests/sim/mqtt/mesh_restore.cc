@@ -4,6 +4,7 @@
 #include <map>
 
 #include "client/cli/backup/sessions_restore.h"
+#include "schema/mqtt/topic_names.h"
 #include "schema/mqtt/topic_tags.h"
 #include "schema/topics/mqtt_topics.h"
 #include "tests/sim/mqtt/log_listing.h"
@@ -146,6 +147,7 @@ void MeshRestore::restore_sessions() {
 void MeshRestore::restore_retained() {
     BatchBuilder batch;
     for (LoggedRecord& record : records_[std::string(kMqttRetainedTopic)]) {
+        if (!mqtt::is_topic_name(record.key)) continue;
         for (auto& [name, value] : record.headers) {
             if (name == mqtt::kStoredInHeader) value = places_[value.substr(0, value.find('/'))];
         }

@@ -192,6 +192,7 @@ void ModelDevice::on_connack(const mq::Connack& connack) {
     connections_[attempt_] = Ending::none;
     for (const Outgoing& each : outgoing_) {
         world_.time.mark(each.is_released ? "PUBRELs repeated by devices" : "publishes repeated by devices");
+        if (each.topic.starts_with("r/")) streams_[each.topic].repeated.insert(std::stoull(each.payload));
         transmit(each, true);
     }
     publish("w/" + name_, "on " + std::to_string(attempt_), mq::QoS::exactly_once);

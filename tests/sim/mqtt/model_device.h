@@ -21,6 +21,7 @@ struct DeviceStream {
     std::uint64_t sent = 0;
     std::uint64_t acknowledged = 0;
     std::vector<std::uint64_t> connections{};  // in which each number was first sent
+    std::set<std::uint64_t> repeated{};
 };
 using DeviceStreams = std::map<std::string, DeviceStream>;  // of all devices, by topic
 

@@ -117,7 +117,7 @@ void audit_retained(MqttWorld& world, const DeviceStreams& streams, const Payloa
         const std::string& got = retained[topic];
         const bool is_unacknowledged = topic.starts_with("r/") && topic.ends_with('1') && !got.empty() &&
                                        std::stoull(got) > streams.at(topic).acknowledged;
-        if (got != payloads.back() && !is_unacknowledged)
+        if (got != payloads.back() && !is_unacknowledged && !world.around.unconfirmed_retained.contains({topic, got}))
             violated("the retained message of " + topic + " is '" + got + "', not '" + payloads.back() + "'");
         world.time.mark("retained messages checked");
     }
@@ -131,7 +131,10 @@ void audit_mqtt(MqttWorld& world, const DeviceStreams& streams, const std::list<
     for (const std::string topic : kMessageTopics) {
         const std::vector<LoggedRecord> records = world.read_all(topic);
         for (const ModelWatcher& watcher : watchers) audit_watcher(world, watcher, topic, records);
-        for (const LoggedRecord& record : records) log[record.key].push_back(record.value);
+        for (const LoggedRecord& record : records) {
+            log[record.key].push_back(record.value);
+            if (record.headers.size() > 1) (void)world.around.unconfirmed_retained.extract({record.key, record.value});
+        }
     }
     order_by_auditor(world, log);
     for (const auto& [topic, stream] : streams) audit_stream(world, topic, stream, log[topic]);

@@ -24,6 +24,7 @@ std::span<const MqttBugName> mqtt_bugs() {
         MqttBugName{MqttBug::keep_will, "keep_will"},
         MqttBugName{MqttBug::skip_ahead, "skip_ahead"},
         MqttBugName{MqttBug::retain_first_value, "retain_first_value"},
+        MqttBugName{MqttBug::forget_place, "forget_place"},
         MqttBugName{MqttBug::forget_number, "forget_number"},
         MqttBugName{MqttBug::no_seal, "no_seal"},
         MqttBugName{MqttBug::always_valid, "always_valid"},
@@ -94,6 +95,8 @@ Buffer MqttBugPlanter::with_bug(std::string_view topic, ByteView batch) {
         }
         if (bug_ == MqttBug::forget_number && record.timestamp_ms % 3 == 0)
             std::erase_if(record.headers, [](const RecordHeader& each) { return each.name == mq::kNumberHeader; });
+        if (bug_ == MqttBug::forget_place || bug_ == MqttBug::retain_first_value)
+            std::erase_if(record.headers, [](const RecordHeader& each) { return each.name == mq::kPlaceHeader; });
         if (bug_ == MqttBug::forget_mark)
             std::erase_if(record.headers, [](const RecordHeader& each) { return each.name == mq::kSeamHeader; });
         builder.add(record.timestamp_ms, record.key, record.value, record.headers);

@@ -24,6 +24,7 @@ enum class MqttBug : std::uint8_t {
     keep_will,           // it keeps a will that was published
     skip_ahead,          // a slot of a shared subscription stores cursors behind unacknowledged messages
     retain_first_value,  // a retained message is not replaced
+    forget_place,        // a retained copy does not say which records it follows
     forget_number,       // some records lack the number by which a subscriber knows that it has got them early
     no_seal,             // a move only asks for the partitions' ends
     always_valid,        // a batch claims that nothing outdates it

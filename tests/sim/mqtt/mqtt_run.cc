@@ -6,8 +6,11 @@
 
 #include "tests/sim/mqtt/log_auditor.h"
 #include "tests/sim/mqtt/log_listing.h"
+#include "tests/sim/mqtt/lost_end.h"
 #include "tests/sim/mqtt/mesh_restore.h"
 #include "tests/sim/mqtt/model_device.h"
+#include "tests/sim/mqtt/model_newcomer.h"
+#include "tests/sim/mqtt/model_program.h"
 #include "tests/sim/mqtt/model_watcher.h"
 #include "tests/sim/mqtt/mqtt_audit.h"
 #include "tests/sim/mqtt/mqtt_faults.h"
@@ -67,11 +70,14 @@ class MqttRun {
     DeviceStreams streams_;
     std::list<ModelDevice> devices_;
     std::list<ModelWatcher> watchers_;
+    std::list<ModelNewcomer> newcomers_;
+    std::list<ModelProgram> programs_;
     MqttFaults faults_;
 };
 
 void MqttRun::run() {
     world_.speed_up_waits(speed_of_seed(seed_));
+    if (seed_ % 43 < 10 && speed_of_seed(seed_) == 1) world_.around.batch_delay_us = 150'000;
     subscribe_auditor(world_);
     for (const Role role : {Role::publisher, Role::subscriber, Role::share_member}) {
         const std::uint64_t count = random_.between(1, 3);
@@ -82,6 +88,9 @@ void MqttRun::run() {
     }
     while (world_.around.options.delivers_early && watchers_.size() < 3)
         watchers_.emplace_back(world_, streams_, watchers_.size() + 1);
+    if (seed_ % 31 < 16) newcomers_.emplace_back(world_, streams_);
+    if (seed_ % 37 < 18 && !faults_of_seed(seed_).moves_messages)
+        programs_.emplace_back(world_, std::string(mq::topic_for(world_.around.options.rules, "w/shared")));
     if (has_spare_topic(seed_))
         faults_.operate(0, CreateTopicRequest{"spare", 2, static_cast<std::uint32_t>(world_.site.size()), {}});
     world_.pass(random_.magnitude(100, 2'000));
@@ -92,6 +101,10 @@ void MqttRun::run() {
     faults_.run(kMqttFaultsMs);
     settle();
     audit_mqtt(world_, streams_, devices_, watchers_);
+    if (seed_ % 41 >= 4 || world_.site.size() == 1 || speed_of_seed(seed_) != 1) return;
+    for (ModelDevice& device : devices_) device.leave();
+    for (ModelWatcher& watcher : watchers_) watcher.leave();
+    play_lost_end(world_);
 }
 
 void MqttRun::list_logs() {
@@ -99,6 +112,8 @@ void MqttRun::list_logs() {
     faults_.heal();
     for (ModelDevice& device : devices_) device.die();
     for (ModelWatcher& watcher : watchers_) watcher.leave();
+    for (ModelNewcomer& newcomer : newcomers_) newcomer.leave();
+    for (ModelProgram& program : programs_) program.set_paused(true);
     note_mqtt_logs(world_);
 }
 
@@ -110,11 +125,15 @@ void MqttRun::restore() {
         world_.pass(random_.magnitude(1, 1'000));
     }
     for (ModelWatcher& watcher : watchers_) watcher.leave();
+    for (ModelNewcomer& newcomer : newcomers_) newcomer.leave();
+    for (ModelProgram& program : programs_) program.set_paused(true);
     faults_.heal();
     world_.pass(kRestMs);
     restore_onto_new_mesh(world_);
     for (ModelDevice& device : devices_) device.come_back();
     for (ModelWatcher& watcher : watchers_) watcher.come_back();
+    for (ModelNewcomer& newcomer : newcomers_) newcomer.come_back();
+    for (ModelProgram& program : programs_) program.set_paused(false);
 }
 
 // A subscriber must get what was first sent after its SUBACK. Of a share, some member must.
@@ -144,6 +163,8 @@ void MqttRun::settle() {
     faults_.end();
     faults_.heal();
     for (ModelDevice& device : devices_) device.wind_down();
+    for (ModelNewcomer& newcomer : newcomers_) newcomer.wind_down();
+    for (ModelProgram& program : programs_) program.set_paused(true);
     const bool has_death = random_.one_in(2);
     if (has_death) devices_.front().die();
     // Long enough for a keep-alive to end, and for a transaction to time out.
@@ -166,6 +187,9 @@ void MqttRun::settle() {
         }
         if (connections > devices_.size() + watchers_.size() - (has_death ? 1 : 0))
             problem = "a dead connection is still open";
+        for (const ModelNewcomer& newcomer : newcomers_) {
+            if (!newcomer.state().empty()) problem = newcomer.state();
+        }
         quiet_ms = problem.empty() ? quiet_ms + kLookEveryMs : 0;
         if (!problem.empty()) why = problem;
     }
@@ -187,7 +211,12 @@ MeshResult run_mqtt(std::uint64_t seed, MqttBug bug, bool is_verbose) {
 }
 
 std::span<const std::string_view> mqtt_marks() {
-    static constexpr std::array<std::string_view, 18> kAll{"clocks stepped",
+    static constexpr std::array<std::string_view, 23> kAll{"old disks",
+                                                           "topics recovered",
+                                                           "retained records of programs",
+                                                           "retained messages under faults",
+                                                           "batches sent ahead",
+                                                           "clocks stepped",
                                                            "long faults",
                                                            "fast waits",
                                                            "rules or partitions change",
