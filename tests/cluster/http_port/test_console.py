@@ -235,6 +235,21 @@ def test_devices_are_listed_with_their_names_as_text(new_node, browser):
         device.disconnect()
 
 
+def test_a_retained_message_is_set_shown_as_text_and_cleared(new_node, browser):
+    node = with_mqtt(new_node()).start()
+    device = Device().connect(node).subscribe("#")
+    browser.open(node, "retained")
+    browser.find("[name=set]").click()
+    browser.fill("dialog [name=mqtt-topic]", "<b>/a b&c")
+    browser.fill("dialog [name=value]", "<i>")
+    browser.find("dialog .primary").click()
+    wait_until(lambda: [row[:2] for row in browser.rows("Retained messages")] == [["<b>/a b&c", "<i>"]], "the message")
+    browser.find("[data-action=clear]").click()
+    browser.find("dialog .primary").click()
+    browser.wait_for("No retained message matches")
+    assert device.payloads(2) == [b"<i>", b""]
+
+
 def test_a_link_shows_its_lag_and_why_it_is_stalled(filled, new_node, browser):
     hub = new_node("hub")
     create_link(filled, "up", hub, "--push", "t")

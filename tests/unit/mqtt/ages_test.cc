@@ -46,6 +46,26 @@ TEST_CASE("without a right clock a session expires by running time, over restart
     }
 }
 
+TEST_CASE("a message expires after its time, whatever the wall clocks do", "[ages]") {
+    const std::int64_t before_ms = GENERATE(-50 * kYearMs, -kYearMs), after_ms = GENERATE(std::int64_t{0}, kYearMs);
+    const std::size_t nodes = GENERATE(1U, 3U);
+    CAPTURE(before_ms, after_ms, nodes);
+    MqttWorld world(1, nodes);
+    const auto set_clocks = [&](std::int64_t error_ms) {
+        for (std::size_t node = 0; node < nodes; ++node) world.set_clock(node, error_ms);
+        world.pass(15'000);
+    };
+    set_clocks(before_ms);
+    ScriptedClient(world, lasting_connect("d")).subscribe({"t/#", kQos1});
+    for (const std::uint32_t expiry_s : {10U, 60U}) {
+        mq::Properties properties;
+        properties.message_expiry_s = expiry_s;
+        ScriptedClient(world, clean_connect("p")).publish("t/a", std::to_string(expiry_s), kQos1, false, properties);
+    }
+    set_clocks(after_ms);
+    CHECK(ScriptedClient(world, lasting_connect("d"), nodes - 1).take(1) == Texts{"60"});
+}
+
 TEST_CASE("with a right clock the time without power counts", "[ages]") {
     MqttWorld world(1, 1);
     ScriptedClient(world, lasting_connect("d", 60)).disconnect();

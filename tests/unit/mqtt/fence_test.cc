@@ -83,6 +83,37 @@ TEST_CASE("clients that come and go in order hold up no node that reads the sess
     }
 }
 
+TEST_CASE("a late write of its former holder brings no ended session back", "[fence]") {
+    MqttWorld world(1, 3);
+    ScriptedClient first(world, lasting_connect("d"), 0);
+    first.subscribe({"t/#", kQos1});
+    const std::uint64_t deaf_until_us = world.time.clock.now_us() + 100'000'000;
+    world.around.response_delay_us = [&](std::size_t node, const RequestBody& request) -> std::uint64_t {
+        const auto* fetch = std::get_if<FetchRequest>(&request);
+        const bool is_late = node == 0 && fetch != nullptr && fetch->topic == kMqttSessionsTopic;
+        return is_late ? deaf_until_us - std::min(deaf_until_us, world.time.clock.now_us()) : 0;
+    };
+    world.pass(3'000);
+    ScriptedClient(world, clean_connect("d"), 1).disconnect();
+    REQUIRE(world.until([&] { return counters_of(world, 1).sessions == 0; }, 80'000));
+    first.disconnect();
+    world.pass(50'000);
+    CHECK(!ScriptedClient(world, lasting_connect("d"), 2).session_present);
+}
+
+TEST_CASE("a relayed message whose batch is stored late does not reach a subscriber that has moved", "[fence]") {
+    MqttWorld world(1, 3);
+    const std::size_t former = create_elsewhere(world);
+    ScriptedClient publisher(world, clean_connect("p"), former), first(world, lasting_connect("s"), former);
+    publisher.publish("other", "x");
+    first.subscribe({"t/#", kQos1});
+    world.site.stall_forwarding(former, 6'000'000);
+    publisher.socket->send(mq::Publish{"t/a", as_bytes("once"), kQos0});
+    REQUIRE(first.take(1) == Texts{"once"});
+    CHECK(ScriptedClient(world, lasting_connect("s"), (former + 1) % 3).take(1).empty());
+    CHECK(values_in(world, "mqtt") == Texts{"x", "once"});
+}
+
 TEST_CASE("a floor from a log of sessions that is gone stops no publish", "[fence]") {
     MqttWorld world(1, 1);
     ScriptedClient(world, lasting_connect("d")).publish("t/a", "1");

@@ -181,8 +181,9 @@ TEST_CASE("a record that a program writes in the old way is delivered, or report
     send_to(world, 0, AddMqttRuleRequest{"cmd/#", "commands"});
     world.pass(1'000);
     produce_natively(world, "mqtt", "cmd/valve", "close");
+    world.pass(1'000);
+    CHECK(counters_of(world).gaps == (is_secured ? 1 : 0));  // although nobody reads
     CHECK(ScriptedClient(world, lasting_connect("valve")).take(1) == (is_secured ? Texts{} : Texts{"close"}));
-    CHECK(counters_of(world).gaps == (is_secured ? 1 : 0));
 }
 
 TEST_CASE("a client keeps its order when the only node that has used a rule dies", "[seams]") {

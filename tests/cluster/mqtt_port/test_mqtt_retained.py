@@ -1,0 +1,130 @@
+"""Retained messages and other messages for devices, from the command line, HTTP, programs and links."""
+
+import json
+
+import pytest
+
+from harness import Mesh, Sedge, wait_until
+from http_client import Api
+from link_support import LINK_USER, add_user, create_link
+from mqtt_support import Device, mosquitto, stored, with_mqtt
+
+
+def listed(sedge, *topic_filter):
+    return {
+        each["mqtt_topic"]: each["value"] for each in sedge.json("mqtt", "retained", "list", *topic_filter)["messages"]
+    }
+
+
+def retain(sedge, name, value, ok=True):
+    return sedge.run("mqtt", "publish", name, value, "--retain", ok=ok)
+
+
+def test_the_command_sets_lists_and_clears_at_any_node(new_node):
+    mesh = Mesh(new_node, 3)
+    plain, first, second = mesh.nodes
+    with_mqtt(first), with_mqtt(second)
+    mesh.start()
+    sedge = Sedge(plain)
+    sedge.run("mqtt", "rule", "add", "boiler/#", "boilers")
+    assert sedge.json("mqtt", "publish", "boiler/setpoint", "60", "--retain")["topic"] == "boilers"
+    panel = Device().connect(second).subscribe("boiler/#")
+    assert (lambda got: (got.payload, got.retain))(panel.next()) == (b"60", 1)
+    panel.publish("door", "open\x1b", retain=True)
+    sedge.run("mqtt", "publish", "boiler/reset", "now")
+    for node in mesh.nodes:
+        assert listed(Sedge(node)) == {"boiler/setpoint": "60", "door": "open\x1b"}
+    assert sedge.lines("mqtt", "retained", "list", "door")[1:] == ["door\tmqtt\topen\\x1b"]
+    assert sedge.json("mqtt", "retained", "clear", "boiler/+") == {"cleared": ["boiler/setpoint"], "refused": []}
+    assert panel.payloads(2) == [b"now", b""]
+    assert list(listed(sedge)) == ["door"]
+
+
+def test_bad_input_names_its_cause(new_node):
+    sedge = Sedge(new_node().start())
+    assert b"invalid" in retain(sedge, "a/#", "1", ok=False).stderr
+    assert b"'$'" in retain(sedge, "$SYS/broker/uptime", "1", ok=False).stderr
+    assert b"--mqtt-listen" in retain(sedge, "a", "1", ok=False).stderr
+    assert b"'#'" in sedge.run("mqtt", "retained", "clear", "#/a", ok=False).stderr
+    assert listed(sedge) == {}
+
+
+def test_a_user_sees_and_clears_only_within_its_permissions(new_node, keys):
+    node = with_mqtt(new_node(keys=keys)).start()
+    admin, ann = Sedge(node), Sedge(node, keys=add_user([node], "ann", ()))
+    admin.run("acl", "allow", "ann", "read", "--topic", "mqtt", "--key", "dev/ann/#")
+    admin.run("acl", "allow", "ann", "write", "--topic", "mqtt", "--key", "dev/ann/state")
+    for name in ("dev/ann/limit", "dev/bob/state"):
+        retain(admin, name, "1")
+    retain(ann, "dev/ann/state", "2")
+    assert b"not_authorized" in retain(ann, "dev/bob/state", "2", ok=False).stderr
+    assert listed(ann) == {"dev/ann/limit": "1", "dev/ann/state": "2"}
+    done = ann.run("--json", "mqtt", "retained", "clear", "#", ok=False)
+    assert done.returncode != 0
+    assert json.loads(done.stdout) == {"cleared": ["dev/ann/state"], "refused": ["dev/ann/limit"]}
+    admin.run("mqtt", "rule", "add", "dev/bob/#", "open")
+    admin.run("acl", "allow", "ann", "read", "--topic", "open")
+    assert list(listed(ann)) == ["dev/ann/limit"]
+    assert list(listed(admin)) == ["dev/ann/limit", "dev/bob/state"]
+
+
+def test_http_sets_clears_and_lists_in_pages(new_node):
+    node = with_mqtt(new_node()).start()
+    api = Api(node)
+    for name, value in (("a", b"1"), ("b", b"2"), ("c", b"3"), ("d", b"\xff")):
+        api.ok("PUT", f"/mqtt/retained?mqtt_topic={name}", value)
+    api.ok("DELETE", "/mqtt/retained?mqtt_topic=b")
+    assert mosquitto("sub", node, "-t", "#", "-C", "2").split() == ["1", "3"]
+    wait_until(
+        lambda: [each["value"] for each in api.get("/mqtt/retained?limit=2")["messages"]] == ["1", "3"], "a page"
+    )
+    last = api.get("/mqtt/retained?after=c")
+    assert ([each["value_base64"] for each in last["messages"]], last["more"]) == (["/w=="], False)
+    assert api.refusal("GET", "/mqtt/retained?filter=%23/a").startswith("400")
+
+
+def test_a_restore_brings_back_what_ended_with_its_topic_but_nothing_cleared(new_node, tmp_path):
+    node = with_mqtt(new_node()).start()
+    sedge = Sedge(node)
+    sedge.run("topic", "create", "mqtt", "--partitions", "3")
+    for name in ("kept", "cleared/before", "cleared/after"):
+        retain(sedge, name, "1")
+    sedge.run("mqtt", "retained", "clear", "cleared/before")
+    sedge.run("backup", tmp_path / "backup")
+    sedge.run("mqtt", "retained", "clear", "cleared/after")
+    sedge.run("topic", "delete", "mqtt")
+    panel = Device().connect(node).subscribe("#")  # which creates the topic again
+    sedge.run("restore", tmp_path / "backup")
+    assert listed(sedge) == {"kept": "1"}
+    retain(sedge, "last", "2")
+    assert panel.payloads(1) == [b"2"]
+    assert mosquitto("sub", node, "-t", "#", "-v", "-C", "2").split() == ["kept", "1", "last", "2"]
+
+
+@pytest.mark.parametrize("may_write", [True, False])
+@pytest.mark.parametrize("writer", ["link", "program"])
+def test_a_record_in_the_former_topic_needs_the_permission_for_the_new_one(new_node, keys, writer, may_write):
+    hub = with_mqtt(new_node("hub", keys=keys)).start()
+    admin = Sedge(hub)
+    admin.run("topic", "create", "mqtt", "--config", f"stamp_writer={str(writer == 'program').lower()}")
+    topics = ["mqtt", "commands"] if may_write else ["mqtt"]
+    source = Sedge(hub, keys=add_user([hub], LINK_USER, [("manage", "topic", each) for each in topics]))
+    if writer == "link":
+        site = new_node("site").start()
+        source = Sedge(site)
+        source.run("topic", "create", "mqtt")
+        create_link(site, "up", hub, "--push", "mqtt")
+    admin.run("user", "add", "valve", "--password-stdin", stdin=b"its\n")
+    admin.run("acl", "allow", "valve", "manage", "--topic", "*")
+    valve = Device("valve")
+    valve.paho.username_pw_set("valve", "its")
+    valve.connect(hub).subscribe("cmd/#").subscribe("end")
+    source.run("produce", "mqtt", "-K", ":", stdin=b"cmd/valve:before\n")
+    assert valve.payloads(1) == [b"before"]
+    admin.run("mqtt", "rule", "add", "cmd/#", "commands")
+    valve.publish("cmd/valve", "moved")
+    assert (valve.payloads(1), len(stored(hub, "commands"))) == ([b"moved"], 1)
+    source.run("produce", "mqtt", "-K", ":", stdin=b"cmd/valve:after\nend:end\n")
+    assert [each.payload for each in valve.until()] == [b"after"] * may_write
+    if not may_write:
+        wait_until(lambda: b"mqtt_gap" in admin.run("--json", "cluster", "health", ok=False).stdout, "health tells")

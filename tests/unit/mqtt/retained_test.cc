@@ -1,0 +1,176 @@
+// Retained messages follow the logs, whoever has written them and however late a copy comes.
+#include "node/gateway/mqtt/retained/retained_value.h"
+#include "schema/mqtt/topic_tags.h"
+#include "schema/topics/mqtt_topics.h"
+#include "tests/sim/mqtt/model_program.h"
+#include "tests/unit/mqtt/scripted_client.h"
+
+namespace sedge::sim {
+namespace {
+
+void retain_natively(MqttWorld& world, std::string_view topic, std::string_view name, std::string_view value) {
+    ProduceRequest request = retained_record(topic, name, value);
+    request.timestamp_ms = 1;
+    REQUIRE(world.ask(request).error() == nullptr);
+}
+
+Texts retained_at(MqttWorld& world, std::size_t node) {
+    ScriptedClient client(world, clean_connect(""), node);
+    client.subscribe({"#", kQos1});
+    return client.take(0);
+}
+
+void cut_all_power(MqttWorld& world) {
+    for (std::size_t node = 0; node < world.site.size(); ++node) world.end(node, true);
+    for (std::size_t node = 0; node < world.site.size(); ++node) world.site.start(node);
+    world.pass(10'000);
+}
+
+void store_again(MqttWorld& world, const LoggedRecord& copy) {
+    std::vector<RecordHeader> headers;
+    headers.reserve(copy.headers.size());
+    for (const auto& [name, value] : copy.headers) headers.push_back({name, as_bytes(value)});
+    BatchBuilder batch;
+    batch.add(copy.timestamp_ms, as_bytes(copy.key), as_bytes(copy.value), headers);
+    ProduceRequest request;
+    request.topic = kMqttRetainedTopic;
+    request.partition = PartitionIndex{};
+    REQUIRE(world.ask(request, batch.finish()).error() == nullptr);
+}
+
+void delay_produces(MqttWorld& world, std::uint64_t delay_ms) {
+    world.around.response_delay_us = [delay_ms](std::size_t, const RequestBody& body) {
+        return std::holds_alternative<ProduceRequest>(body) ? delay_ms * 1000 : 0;
+    };
+}
+
+}  // namespace
+
+TEST_CASE("a program with a wrong clock sets and clears a retained message", "[retained]") {
+    MqttWorld world(1, 3);
+    ScriptedClient device(world, clean_connect("d"), 1);
+    for (std::size_t node = 0; node < 3; ++node) {
+        device.publish("t/a", "90", kQos1, true);
+        CHECK(retained_at(world, node) == Texts{"90"});
+        retain_natively(world, "mqtt", "t/a", "60");
+        produce_natively(world, "mqtt", "t/a", "not retained");
+        CHECK(retained_at(world, node) == Texts{"60"});
+        retain_natively(world, "mqtt", "t/a", "");
+        CHECK(retained_at(world, node).empty());
+    }
+}
+
+TEST_CASE("a retained message outlasts its record", "[retained]") {
+    MqttWorld world(1, GENERATE(1U, 3U));
+    ScriptedClient device(world, clean_connect("d"));
+    device.publish("t/a", "old", kQos1, true);
+    retain_natively(world, "mqtt", "t/b", "program's");
+    world.pass(1'000);
+    device.publish("t/a", "device's", kQos1, true);
+    REQUIRE(world.ask(PurgeRequest{"mqtt", {}, Offset{3}}).error() == nullptr);
+    cut_all_power(world);
+    CHECK(retained_at(world, world.site.size() - 1) == Texts{"device's", "program's"});
+}
+
+TEST_CASE("a late copy replaces no later message, also behind a checkpoint and a seam", "[retained]") {
+    const bool moves = GENERATE(false, true), restarts = GENERATE(false, true);
+    const std::string last = GENERATE("new", "");
+    CAPTURE(moves, restarts, last);
+    MqttWorld world(1, 3);
+    ScriptedClient device(world, clean_connect("d"), 1);
+    device.publish("t/a", "old", kQos1, true);
+    const LoggedRecord copy = world.read_all(kMqttRetainedTopic).back();
+    if (moves) world.ask(AddMqttRuleRequest{"t/#", "moved"});
+    world.pass(3'000);
+    device.publish("t/a", last, kQos1, true);
+    world.pass(62'000);
+    ScriptedClient(world, clean_connect("e"), 0).publish("t/b", "takes the checkpoint along");
+    world.pass(1'000);
+    REQUIRE(world.read_all(kMqttRetainedTopic).back().key.starts_with(mq::kCheckpointKeyPrefix));
+    store_again(world, copy);
+    if (restarts) cut_all_power(world);
+    for (const std::size_t node : {2U, 0U}) CHECK(retained_at(world, node) == (last.empty() ? Texts{} : Texts{last}));
+    world.pass(5'000);
+    std::vector<LoggedRecord> copies = world.read_all(kMqttRetainedTopic);
+    std::erase_if(copies, [](const LoggedRecord& each) { return each.key != "t/a"; });
+    CHECK(copies.back().value == last);
+}
+
+TEST_CASE("only the records from feature level 4 on set retained messages", "[retained]") {
+    MqttWorld world(1, 1, {}, MqttBug::none, false, node::kFeatureLevel3);
+    ScriptedClient(world, clean_connect("d")).publish("t/a", "device's", kQos1, true);
+    retain_natively(world, "mqtt", "t/a", "too early");
+    CHECK(retained_at(world, 0) == Texts{"device's"});
+    world.site.node(0).feature_level = node::kFeatureLevel4;
+    cut_all_power(world);
+    retain_natively(world, "mqtt", "t/b", "program's");
+    cut_all_power(world);
+    CHECK(retained_at(world, 0) == Texts{"device's", "program's"});
+}
+
+TEST_CASE("a record in another topic than its key's sets no retained message", "[retained]") {
+    MqttWorld world(1, 1, {.rules = {{"cmd/#", "commands"}, {"log/#", "logs"}}, .is_secured = true});
+    ScriptedClient(world, clean_connect("d")).publish("cmd/valve", "closed", kQos1, true);
+    world.ask(CreateTopicRequest{"logs", 1, 1, {}});
+    retain_natively(world, "logs", "cmd/valve", "forged");
+    CHECK(retained_at(world, 0) == Texts{"closed"});
+}
+
+TEST_CASE("over a slow line a retained publish waits for no other write", "[retained]") {
+    constexpr std::uint64_t kRoundTripMs = 600;
+    MqttWorld world(1, 1);
+    ScriptedClient device(world, clean_connect("d"));
+    delay_produces(world, kRoundTripMs);
+    device.publish("t/first", "x", kQos1, true);
+    for (mq::PacketId id = 100; id < 120; ++id) {
+        const std::string name = "t/" + std::to_string(id);
+        device.socket->send(mq::Publish{name, as_bytes("x"), kQos1, true, false, id});
+        world.pass(kRoundTripMs / 2 + 50);
+        if (id > 100) CHECK(device.responses.contains(id - 1));
+    }
+    world.pass(5'000);
+    CHECK(world.read_all("mqtt").size() == 21);
+    CHECK(world.read_all(kMqttRetainedTopic).size() == 21);
+}
+
+TEST_CASE("no copy is stored before an earlier record of its MQTT topic", "[retained]") {
+    const bool is_first_retained = GENERATE(false, true);
+    MqttWorld world(1, 1);
+    ScriptedClient device(world, clean_connect("d"));
+    device.publish("other", "", kQos1, true);
+    world.around.response_delay_us = [](std::size_t, const RequestBody& body) -> std::uint64_t {
+        const auto* produce = std::get_if<ProduceRequest>(&body);
+        return produce != nullptr && produce->topic == "mqtt" ? 20'000'000 : 0;
+    };
+    device.socket->send(mq::Publish{"other", as_bytes("holds up the queue"), kQos1, false, false, 70});
+    world.pass(4'000);
+    device.socket->send(mq::Publish{"t/a", as_bytes("1"), kQos1, is_first_retained, false, 71});
+    device.socket->send(mq::Publish{"t/a", as_bytes("2"), kQos1, true, false, 72});
+    world.pass(100);
+    ScriptedClient subscriber(world, clean_connect("s"));
+    subscriber.subscribe({"t/a", kQos1});
+    world.pass(45'000);
+    const Texts got = subscriber.take(2);
+    CHECK((std::ranges::is_sorted(got) && !got.empty() && got.back() == "2"));
+}
+
+TEST_CASE("a device that has lived only at a cut-off node leaves its retained will", "[retained]") {
+    const bool comes_back = GENERATE(false, true);
+    MqttWorld world(1, 3);
+    ScriptedClient(world, clean_connect("other"), 2).publish("other", "", kQos1, true);
+    world.pass(3'000);
+    world.site.isolate(2, 30'000'000);
+    mq::Connect connect = clean_connect("d");
+    connect.will = mq::Will{"state", as_bytes("offline"), kQos1, true};
+    {
+        ScriptedClient device(world, connect, 2);
+        if (!comes_back) device.socket->send(mq::Publish{"state", as_bytes("online"), kQos0, true});
+        world.pass(5'000);
+    }
+    std::optional<ScriptedClient> again;
+    if (comes_back) again.emplace(world, connect, 0).publish("state", "online", kQos1, true);
+    world.pass(60'000);
+    for (const std::size_t node : {0U, 2U}) CHECK(retained_at(world, node) == Texts{comes_back ? "online" : "offline"});
+}
+
+}  // namespace sedge::sim
