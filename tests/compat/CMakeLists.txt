@@ -1,4 +1,5 @@
 # What earlier releases stored and offered still works. Folder vN holds the samples of format version N.
+# The folder `unreleased` holds those that only the next format has.
 find_program(SEDGE_PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
 
 add_executable(compat_recode recode.cc)
@@ -26,6 +27,7 @@ sedge_compat_test(gateways cluster)
 sedge_compat_test(histories cluster)
 sedge_compat_test(interface cluster)
 sedge_compat_test(moving_old_topics cluster)
+sedge_compat_test(retained cluster)
 sedge_compat_test(ship_state cluster)
 sedge_compat_test(vectors compat)
 sedge_compat_test(version_1_readers cluster test_version_1_readers.py -k "not released_command")

@@ -14,6 +14,7 @@ import fleet
 import gateways
 import histories
 import interface
+import retained
 import streams
 from harness import Client, Mesh, Nodes, Sedge, wait_until
 from samples import CONTENTS_NAME, WRITER_HOSTS, WRITER_PORT, machine_text_in, read_contents, request
@@ -221,6 +222,13 @@ def write_fleet_sample(sample):
         pack(sample, nodes.folder, [node], contents)
 
 
+def write_retained_sample(sample):
+    with scratch_nodes() as nodes:
+        node = gateways.with_gateways(writing_node(nodes, "n1")).start()
+        retained.write(node)
+        pack(sample, nodes.folder, [node], retained.RETAINED)
+
+
 def write_interface(path):
     with scratch_nodes() as nodes:
         path.write_text(json.dumps(interface.observe(nodes.make, nodes.folder), indent=1) + "\n")
@@ -240,6 +248,10 @@ def main(folder):
     if folder.name not in ("v1", "v2"):
         writers[histories.SAMPLE_NAME] = write_history_sample
         writers[fleet.SAMPLE_NAME] = write_fleet_sample
+    if folder.name == "unreleased":
+        writers.clear()
+    if folder.name not in ("v1", "v2", "v3"):
+        writers[retained.SAMPLE_NAME] = write_retained_sample
     for name, write in writers.items():
         existed = (folder / name).exists()
         if not existed:
