@@ -101,14 +101,16 @@ def test_a_restore_brings_back_what_ended_with_its_topic_but_nothing_cleared(new
     assert mosquitto("sub", node, "-t", "#", "-v", "-C", "2").split() == ["kept", "1", "last", "2"]
 
 
-@pytest.mark.parametrize("may_write", [True, False])
+@pytest.mark.parametrize("lacking", [None, "writer", "manager"])
 @pytest.mark.parametrize("writer", ["link", "program"])
-def test_a_record_in_the_former_topic_needs_the_permission_for_the_new_one(new_node, keys, writer, may_write):
+def test_a_record_in_the_former_topic_needs_the_permission_for_the_new_one(new_node, keys, writer, lacking):
     hub = with_mqtt(new_node("hub", keys=keys)).start()
     admin = Sedge(hub)
     admin.run("topic", "create", "mqtt", "--config", f"stamp_writer={str(writer == 'program').lower()}")
-    topics = ["mqtt", "commands"] if may_write else ["mqtt"]
-    source = Sedge(hub, keys=add_user([hub], LINK_USER, [("manage", "topic", each) for each in topics]))
+    may_write, topics = not lacking, ["mqtt"] if lacking == "writer" else ["mqtt", "commands"]
+    if lacking == "manager":
+        add_user([hub], "manager", [("manage", "topic", "mqtt")])
+    source = Sedge(hub, keys=add_user([hub], LINK_USER, [("write", "topic", each) for each in topics]))
     if writer == "link":
         site = new_node("site").start()
         source = Sedge(site)

@@ -39,12 +39,18 @@ bool RecordNames::knows_writers(const MappedTopic& topic, const RecordChunk& chu
     return knows_all;
 }
 
+// A user who manages a topic can store records under any writer's name, by a restore or by turning stamp_writer off.
 bool RecordNames::may_write_new_topic(const MappedTopic& topic, const ChunkRecord& record) {
     if (!context_.options.is_secured) return true;
+    const auto may_write = [&](const UserRights& rights) {
+        return rights.allows(Operation::write, mesh_.topic_of(record.message.topic).name(), record.message.record.key);
+    };
+    const auto could_forge = [&](const UserRights& rights) {
+        return rights.allows_some(Operation::manage, topic.name()) && !may_write(rights);
+    };
     const auto user = users_.find(writer_of(topic, record));
-    return user != users_.end() && user->second.rights &&
-           user->second.rights->allows(Operation::write, mesh_.topic_of(record.message.topic).name(),
-                                       record.message.record.key);
+    return user != users_.end() && user->second.rights && may_write(*user->second.rights) &&
+           std::ranges::none_of(managers_, could_forge);
 }
 
 std::optional<std::string> RecordNames::name_of(const MappedTopic& topic, std::uint32_t partition,
@@ -98,6 +104,7 @@ std::size_t RecordNames::name(const MappedTopic& topic, std::uint32_t partition,
 void RecordNames::on_access_changed() {
     call_.cancel();
     users_.clear();
+    managers_.clear();
     listed_to_.clear();
     wants_users_ = knows_users_ = false;
 }
@@ -115,6 +122,8 @@ void RecordNames::on_users(const Reply& reply) {
     for (const UserInfo& user : page.users) {
         listed_to_ = user.name;
         users_.try_emplace(owner_hash(user.name), User{user.name});
+        if (std::ranges::count(user.permissions, Operation::manage, &Permission::operation) > 0)
+            managers_.push_back({true, true, user.permissions});
     }
     knows_users_ = !page.more || page.users.empty();
 }

@@ -52,6 +52,7 @@ class RecordNames {
     RequestChannel::Call call_;
     Retry retry_;
     std::map<std::uint64_t, User> users_;  // by owner_hash()
+    std::vector<UserRights> managers_;     // of any topic
     std::string listed_to_;
     bool wants_users_ = false, knows_users_ = false;
 };
