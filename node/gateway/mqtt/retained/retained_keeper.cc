@@ -18,7 +18,7 @@ constexpr std::uint64_t kSoonCheckpointRecords = 2'000;
 }  // namespace
 
 void RetainedKeeper::poll() {
-    if (call_.is_pending() || store_.tail().position() < written_to_ || !context_.is_due(retry_.due_ms())) return;
+    if (call_.is_pending() || !store_.tail().is_synced(read_back_) || !context_.is_due(retry_.due_ms())) return;
     BatchBuilder batch;
     if (logs_.is_ready() && logs_.is_keeper()) {
         if (!store_.uncopied().empty() && context_.is_due(next_copies_ms_)) add_copies(batch);
@@ -114,11 +114,11 @@ void RetainedKeeper::write(BatchBuilder& batch) {
     ProduceRequest request;
     request.topic = kRetainedTopic;
     request.partition = PartitionIndex{};
-    const auto on_reply = [this, records = batch.count()](const Reply& reply) {
+    const auto on_reply = [this](const Reply& reply) {
         if (const ErrorResponse* error = reply.error())
             return context_.on_failure(retry_, "store the retained messages", error->status);
         retry_.on_success();
-        written_to_ = std::get<ProduceResponse>(reply.body).offset.value + records;
+        read_back_ = store_.tail().request_sync();
     };
     call_.start(request, on_reply, batch.finish());
 }

@@ -31,7 +31,8 @@ class RetainedKeeper {
     RequestChannel::Call call_;
     Retry retry_;
     std::map<std::string_view, std::uint64_t> behind_since_ms_;  // of the topics' checkpoints
-    std::uint64_t written_to_ = 0, next_copies_ms_ = 0, next_checkpoints_ms_ = 0;
+    LogTail::SyncTicket read_back_ = 0;
+    std::uint64_t next_copies_ms_ = 0, next_checkpoints_ms_ = 0;
     bool awaits_other_write_ = false;
 };
 
