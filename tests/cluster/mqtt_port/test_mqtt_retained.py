@@ -130,3 +130,12 @@ def test_a_record_in_the_former_topic_needs_the_permission_for_the_new_one(new_n
     assert [each.payload for each in valve.until()] == [b"after"] * may_write
     if not may_write:
         wait_until(lambda: b"mqtt_gap" in admin.run("--json", "cluster", "health", ok=False).stdout, "health tells")
+
+
+def test_a_binary_header_does_not_end_a_subscribers_connection(new_node):
+    node = with_mqtt(new_node()).start()
+    sedge = Sedge(node)
+    retain(sedge, "a", "0")
+    headers = ("-H", "mqtt.retain=1", "-H", "flags=\x01", "-H", "unit=bar", "-H", "mqtt.content_type=a\tb")
+    sedge.run("produce", "mqtt", "-K", ":", *headers, stdin=b"a:1\n")
+    assert mosquitto("sub", node, "-V", "5", "-t", "a", "-C", "1", "-F", "%p %P").split() == ["1", "unit:bar"]

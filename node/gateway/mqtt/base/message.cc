@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "node/gateway/mqtt/base/engine_limits.h"
+#include "schema/mqtt/discouraged_characters.h"
 #include "schema/mqtt/mqtt_limits.h"
 #include "schema/mqtt/topic_names.h"
 #include "schema/topics/topic_settings.h"
@@ -32,16 +33,20 @@ std::optional<std::uint32_t> header_number(std::string_view text) {
     return error == std::errc() && end == text.data() + text.size() ? std::optional(number) : std::nullopt;
 }
 
-void add_header_as_property(Properties& properties, std::string_view name, std::string_view value) {
+// MQTT demands that its own publishers' properties arrive unchanged.
+void add_header_as_property(Properties& properties, std::string_view name, std::string_view value, bool is_from_mqtt) {
+    const auto is_text = [is_from_mqtt](std::string_view text) {
+        return is_mqtt_string(text) && (is_from_mqtt || !has_discouraged_character(text));
+    };
     if (!name.starts_with(kHeaderPrefix) || name.starts_with(kEscapePrefix)) {
         const bool is_escaped = name.starts_with(kEscapePrefix);
         if (is_escaped) name.remove_prefix(kEscapePrefix.size());
         if (is_escaped && name == kWriterHeader) return;  // a subscriber would take it for the node's stamp
         const bool fits = properties.user_properties.size() < kMaxUserProperties;
-        if (fits && is_mqtt_string(name) && is_mqtt_string(value)) properties.user_properties.push_back({name, value});
+        if (fits && is_text(name) && is_text(value)) properties.user_properties.push_back({name, value});
     } else if (name == kFormatHeader && (value == "0" || value == "1")) {
         properties.payload_format = static_cast<std::uint8_t>(value == "1");
-    } else if (name == kContentTypeHeader && is_mqtt_string(value)) {
+    } else if (name == kContentTypeHeader && is_text(value)) {
         properties.content_type = value;
     } else if (name == kResponseTopicHeader && is_topic_name(value)) {
         properties.response_topic = value;
@@ -127,7 +132,7 @@ Publish MqttMessage::to_publish(Version protocol, std::uint64_t age_ms) const {
     publish.payload = record.value.value_or(ByteView());
     if (protocol != Version::v5) return publish;
     for (const RecordHeader& header : record.headers) {
-        add_header_as_property(publish.properties, header.name, as_text(header.value));
+        add_header_as_property(publish.properties, header.name, as_text(header.value), is_from_mqtt);
     }
     if (expiry_s) {
         const std::uint64_t age_s = age_ms / 1000;
