@@ -173,4 +173,22 @@ TEST_CASE("a device that has lived only at a cut-off node leaves its retained wi
     for (const std::size_t node : {0U, 2U}) CHECK(retained_at(world, node) == Texts{comes_back ? "online" : "offline"});
 }
 
+TEST_CASE("the copy of a program's record does not follow that of a later publish", "[retained]") {
+    MqttWorld world(1, GENERATE(1U, 3U));
+    ScriptedClient device(world, clean_connect("d"), world.site.size() - 1);
+    device.publish("first", "", kQos1, true);
+    for (std::uint64_t pause_ms = 0; pause_ms < 80; pause_ms += 2) {
+        const std::string name = "t/" + std::to_string(pause_ms);
+        retain_natively(world, "mqtt", name, "old");
+        world.pass(pause_ms);
+        device.publish(name, "new", kQos1, true);
+    }
+    world.pass(5'000);
+    std::map<std::string, std::string> values;
+    for (const LoggedRecord& copy : world.read_all(kMqttRetainedTopic)) {
+        CAPTURE(copy.key);
+        CHECK(std::exchange(values[copy.key], copy.value) != "new");
+    }
+}
+
 }  // namespace sedge::sim

@@ -9,8 +9,7 @@ namespace {
 
 constexpr std::size_t kKeeperBatchBytes = 256U << 10;
 constexpr std::uint64_t kCopiesEveryMs = 20;
-// The node of an MQTT publish writes the copy itself.
-constexpr std::uint64_t kOwnCopyMs = 3'000;
+constexpr std::uint32_t kMaxKeeperRaces = 3;
 // A checkpoint waits for another write from the second of these times on.
 constexpr std::uint64_t kSoonCheckpointMs = 2'000, kSharedCheckpointMs = 60'000, kLoneCheckpointMs = 600'000;
 constexpr std::uint64_t kSoonCheckpointRecords = 2'000;
@@ -20,8 +19,10 @@ constexpr std::uint64_t kSoonCheckpointRecords = 2'000;
 void RetainedKeeper::poll() {
     if (call_.is_pending() || !store_.tail().is_synced(read_back_) || !context_.is_due(retry_.due_ms())) return;
     BatchBuilder batch;
+    bool has_copies = false;
     if (logs_.is_ready() && logs_.is_keeper()) {
         if (!store_.uncopied().empty() && context_.is_due(next_copies_ms_)) add_copies(batch);
+        has_copies = !batch.empty();
         if (context_.now_ms() >= next_checkpoints_ms_ || (awaits_other_write_ && context_.has_sent_batch))
             add_checkpoints(batch);
     }
@@ -29,7 +30,7 @@ void RetainedKeeper::poll() {
     if (!reading.empty())
         batch.add(context_.wall_ms(), as_bytes(std::string(kClockKeyPrefix) + context_.options.node_name),
                   as_bytes(reading));
-    if (!batch.empty() && store_.need()) write(batch);
+    if (!batch.empty() && store_.need()) write(batch, has_copies);
 }
 
 // A value that the reader has met on its way may not be the last of its MQTT topic.
@@ -39,11 +40,9 @@ void RetainedKeeper::add_copies(BatchBuilder& batch) {
         const auto topic = logs_.topics().find(value.topic->name());
         if (topic == logs_.topics().end() || value.place.partition >= topic->second.logs.size()) continue;
         if (!topic->second.logs[value.place.partition].has_settled(value.place.point.offset)) continue;
-        const MqttMessage message = value.message();
-        const bool may_get_copy = (message.is_from_mqtt || !message.retain) && !message.is_copied;
-        if (may_get_copy && !context_.is_due(uncopied.since_ms + kOwnCopyMs)) continue;
+        if (!context_.is_due(uncopied.due_ms)) continue;
         if (!batch.empty() && batch.size_bytes() + value.packed.size() > kKeeperBatchBytes) return;
-        RetainedCopy(message.record, value.topic->name(), value.id_tag, value.place).add_to(batch);
+        RetainedCopy(value.message().record, value.topic->name(), value.id_tag, value.place).add_to(batch);
     }
     next_copies_ms_ = context_.now_ms() + kCopiesEveryMs + store_.uncopied().size() / 100;
 }
@@ -110,13 +109,18 @@ std::uint64_t RetainedKeeper::delay_ms_of(const RetainedLogs::Topic& topic, cons
     return delay_ms;
 }
 
-void RetainedKeeper::write(BatchBuilder& batch) {
+// A copy should not follow a later one that this node has not seen, since the later message then depends on its record
+// until it is copied again. But a topic that never rests must not stop the keeper.
+void RetainedKeeper::write(BatchBuilder& batch, bool has_copies) {
     ProduceRequest request;
     request.topic = kRetainedTopic;
     request.partition = PartitionIndex{};
+    if (has_copies && races_ < kMaxKeeperRaces) request.at_offset = Offset{store_.tail().position()};
     const auto on_reply = [this](const Reply& reply) {
-        if (const ErrorResponse* error = reply.error())
+        const bool has_lost_race = reply.status().code == ErrorCode::offset_out_of_range;
+        if (const ErrorResponse* error = reply.error(); error != nullptr && !has_lost_race)
             return context_.on_failure(retry_, "store the retained messages", error->status);
+        races_ = has_lost_race ? races_ + 1 : 0;
         retry_.on_success();
         read_back_ = store_.tail().request_sync();
     };

@@ -22,7 +22,7 @@ class RetainedKeeper {
     void add_checkpoints(BatchBuilder& batch);
     std::optional<RetainedCheckpoint> checkpoint_for(const RetainedLogs::Topic& topic) const;
     std::uint64_t delay_ms_of(const RetainedLogs::Topic& topic, const RetainedCheckpoint& next) const;
-    void write(BatchBuilder& batch);
+    void write(BatchBuilder& batch, bool has_copies);
 
     EngineContext& context_;
     MeshView& mesh_;
@@ -33,6 +33,7 @@ class RetainedKeeper {
     std::map<std::string_view, std::uint64_t> behind_since_ms_;  // of the topics' checkpoints
     LogTail::SyncTicket read_back_ = 0;
     std::uint64_t next_copies_ms_ = 0, next_checkpoints_ms_ = 0;
+    std::uint32_t races_ = 0;  // lost in a row
     bool awaits_other_write_ = false;
 };
 

@@ -15,6 +15,8 @@ constexpr std::size_t kBytesPerMessage = 144;
 constexpr std::size_t kMaxClearedBytes = 1U << 20, kBytesPerCleared = 256;
 // A copy has so many headers and bytes more than its record.
 constexpr std::size_t kCopyHeaders = 4, kCopyHeaderBytes = 1024;
+// The record and the copy of an MQTT publish mostly arrive within this time of each other.
+constexpr std::uint64_t kOtherWriteMs = 3'000;
 
 bool is_own_figure(std::string_view name) { return name.starts_with("$SYS/") && !is_open_to_publishers({}, name); }
 
@@ -130,7 +132,10 @@ void RetainedStore::take_copy(Slots::iterator slot, RetainedValue copy) {
     const RetainedValue& latest = held.latest();
     const bool may_stay =
         tail_.is_loaded() && latest.place.is_known() && (copy.place.is_known() || held.uncopied != nullptr);
-    if (stands_for(mesh_.routes(), copy, latest)) {
+    const bool is_of_latest = stands_for(mesh_.routes(), copy, latest);
+    const bool awaits_record = tail_.is_loaded() && !is_of_latest && copy.place.kind == RetainedPlace::Kind::bound;
+    held.record_due_ms = awaits_record ? context_.now_ms() + kOtherWriteMs : 0;
+    if (is_of_latest) {
         copy.place = latest.place;
         set_uncopied(slot, std::nullopt);
     } else if (may_stay && replaces(mesh_.routes(), latest, copy)) {
@@ -163,12 +168,12 @@ void RetainedStore::on_record(const MappedTopic& topic, std::uint32_t partition,
     value.set_record(kept);
     const auto known = slots_.find(name_of(kept));
     if (known != slots_.end() && !replaces(mesh_.routes(), value, known->second.latest())) return;
+    const bool is_published_here = record.message.is_from_mqtt && !record.is_copy;
     const bool is_copied = known != slots_.end() && stands_for(mesh_.routes(), known->second.copy, value);
     if (!is_copied) {
         // What the topic cannot take would hold up all later copies.
         const bool fits = has_room_for(kept) && batch_bytes_of(kept) + kCopyHeaderBytes <= topic_.max_batch_bytes() &&
                           kept.headers.size() + kCopyHeaders <= limits::kMaxVersion2Headers;
-        const bool is_published_here = record.message.is_from_mqtt && !record.is_copy;
         if (!fits && !is_published_here) ++context_.counters.rejected_retained;
         if (!fits && known == slots_.end()) return;
         const std::string version = is_published_here || record.is_copy ? std::string() : version_for(kept);
@@ -176,8 +181,11 @@ void RetainedStore::on_record(const MappedTopic& topic, std::uint32_t partition,
         if (!fits || !version.empty()) value.set_record(fits ? kept : as_cleared(kept));
     }
     const auto slot = slot_for(name_of(kept));
-    if (is_copied) slot->second.copy.place = value.place;
-    set_uncopied(slot, is_copied ? std::nullopt : std::optional(std::move(value)));
+    if (is_copied) {
+        slot->second.copy.place = value.place;
+        slot->second.record_due_ms = 0;
+    }
+    set_uncopied(slot, is_copied ? std::nullopt : std::optional(std::move(value)), is_published_here);
     slot->second.changed_at = changes_++;
     slot->second.local.reset();
     recount(slot);
@@ -212,10 +220,10 @@ RetainedStore::Slots::iterator RetainedStore::slot_for(std::string_view name) {
     return slots_.try_emplace(std::string(name)).first;
 }
 
-void RetainedStore::set_uncopied(Slots::iterator slot, std::optional<RetainedValue> value) {
+void RetainedStore::set_uncopied(Slots::iterator slot, std::optional<RetainedValue> value, bool awaits_copy) {
     if (value) {
         Uncopied& entry = uncopied_[slot->first];
-        entry = {std::move(*value), context_.now_ms()};
+        entry = {std::move(*value), awaits_copy ? context_.now_ms() + kOtherWriteMs : slot->second.record_due_ms};
         slot->second.uncopied = &entry.value;
     } else if (slot->second.uncopied != nullptr) {
         slot->second.uncopied = nullptr;

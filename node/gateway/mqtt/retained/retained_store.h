@@ -23,7 +23,7 @@ class RetainedStore {
     // A value that is later than its MQTT topic's last copy.
     struct Uncopied {
         RetainedValue value;
-        std::uint64_t since_ms = 0;
+        std::uint64_t due_ms = 0;  // until then the other write of an MQTT publish may make a copy needless
     };
     using UncopiedValues = std::map<std::string, Uncopied, std::less<>>;
     using OnCopy = std::function<void(std::string_view name, const RetainedValue& copy)>;
@@ -88,6 +88,7 @@ class RetainedStore {
     struct Slot {
         RetainedValue copy{};  // its place becomes exact when its record is read
         std::uint64_t copy_offset = 0, changed_at = 0;
+        std::uint64_t record_due_ms = 0;  // of a copy whose record has not been read
         const RetainedValue* uncopied = nullptr;
         std::unique_ptr<RetainedValue> local{};
         std::uint32_t bytes = 0;  // as counted
@@ -103,7 +104,7 @@ class RetainedStore {
     void take_copy(Slots::iterator slot, RetainedValue copy);
     bool has_room_for(const RecordView& record) const;
     Slots::iterator slot_for(std::string_view name);
-    void set_uncopied(Slots::iterator slot, std::optional<RetainedValue> value);
+    void set_uncopied(Slots::iterator slot, std::optional<RetainedValue> value, bool awaits_copy = false);
     void drop_uncopied_if(const std::function<bool(const Slot&)>& is_outdated);
     void recount(Slots::iterator slot);
     void forget_cleared();
