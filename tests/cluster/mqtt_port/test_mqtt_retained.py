@@ -1,6 +1,7 @@
 """Retained messages and other messages for devices, from the command line, HTTP, programs and links."""
 
 import json
+import time
 
 import pytest
 
@@ -139,3 +140,21 @@ def test_a_binary_header_does_not_end_a_subscribers_connection(new_node):
     headers = ("-H", "mqtt.retain=1", "-H", "flags=\x01", "-H", "unit=bar", "-H", "mqtt.content_type=a\tb")
     sedge.run("produce", "mqtt", "-K", ":", *headers, stdin=b"a:1\n")
     assert mosquitto("sub", node, "-V", "5", "-t", "a", "-C", "1", "-F", "%p %P").split() == ["1", "unit:bar"]
+
+
+def test_a_hub_follows_the_order_of_a_site_whose_clock_was_ahead(new_node):
+    site, hub = (with_mqtt(new_node(name)).start() for name in ("site", "hub"))
+    retain(Sedge(site), "a", "first")
+    create_link(site, "up", hub, "--push", "mqtt")
+    for value, ahead_s in (("ahead", 600), ("corrected", 0)):
+        record = {"key": "a", "value": value, "timestamp_ms": int((time.time() + ahead_s) * 1000)}
+        Sedge(site).run("produce", "mqtt", "--input", "json", "-H", "mqtt.retain=1", stdin=json.dumps(record).encode())
+        wait_until(lambda value=value: listed(Sedge(hub)) == {"a": value}, "the hub retains it")
+
+
+def test_health_tells_of_a_record_that_cannot_be_retained(new_node):
+    sedge = Sedge(with_mqtt(new_node()).start())
+    retain(sedge, "a", "old")
+    headers = [part for number in range(4095) for part in ("-H", f"h{number}=1")]
+    sedge.run("produce", "mqtt", "-K", ":", "-H", "mqtt.retain=1", *headers, stdin=b"a:new\n")
+    wait_until(lambda: b"mqtt_gap" in sedge.run("--json", "cluster", "health", ok=False).stdout, "health tells")

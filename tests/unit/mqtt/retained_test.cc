@@ -14,6 +14,14 @@ void retain_natively(MqttWorld& world, std::string_view topic, std::string_view 
     REQUIRE(world.ask(request).error() == nullptr);
 }
 
+void retain_in(MqttWorld& world, std::uint32_t partition, std::string_view value, std::uint64_t timestamp_ms) {
+    ProduceRequest request = retained_record("mqtt", "t/a", value);
+    request.partition = PartitionIndex{partition};
+    request.timestamp_ms = timestamp_ms;
+    REQUIRE(world.ask(request).error() == nullptr);
+    world.pass(500);
+}
+
 Texts retained_at(MqttWorld& world, std::size_t node) {
     ScriptedClient client(world, clean_connect(""), node);
     client.subscribe({"#", kQos1});
@@ -189,6 +197,48 @@ TEST_CASE("the copy of a program's record does not follow that of a later publis
         CAPTURE(copy.key);
         CHECK(std::exchange(values[copy.key], copy.value) != "new");
     }
+}
+
+TEST_CASE("a wrong timestamp in another partition does not pin a retained message", "[retained]") {
+    MqttWorld world(1, 1);
+    world.ask(CreateTopicRequest{"mqtt", 2, 1, {}});
+    ScriptedClient device(world, clean_connect("d"));
+    device.publish("t/a", "first", kQos1, true);
+    const std::uint32_t partition = GENERATE(0U, 1U);
+    world.pass(25'000);
+    retain_in(world, partition, "past", 1);
+    CHECK(retained_at(world, 0) == Texts{"past"});
+    retain_in(world, partition, "future", world.read_all(kMqttRetainedTopic).front().timestamp_ms + 600'000);
+    device.publish("t/a", "device's", kQos1, true);
+    CHECK(retained_at(world, 0) == Texts{"device's"});
+    retain_in(world, partition, "", 1);
+    cut_all_power(world);
+    CHECK(retained_at(world, 0).empty());
+}
+
+TEST_CASE("a cleared message stays so when the topic of the clearing record is deleted", "[retained]") {
+    MqttWorld world(1, 1);
+    ScriptedClient device(world, clean_connect("d"));
+    device.publish("t/a", "old", kQos1, true);
+    world.ask(AddMqttRuleRequest{"t/#", "moved"});
+    world.pass(1'000);
+    device.publish("t/a", "", kQos1, true);
+    REQUIRE(world.ask(DeleteTopicRequest{"moved"}).error() == nullptr);
+    cut_all_power(world);
+    CHECK(retained_at(world, 0).empty());
+}
+
+TEST_CASE("a record that found no room is not retained later", "[retained]") {
+    MqttWorld world(1, 1, {.max_retained_bytes = 3'000});
+    ScriptedClient device(world, clean_connect("d"));
+    const std::string large(2'000, 'x');
+    device.publish("t/a", large, kQos1, true);
+    retain_natively(world, "mqtt", "t/b", large);
+    world.pass(500);
+    retain_natively(world, "mqtt", "t/a", "");
+    world.pass(500);
+    cut_all_power(world);
+    CHECK(retained_at(world, 0).empty());
 }
 
 }  // namespace sedge::sim

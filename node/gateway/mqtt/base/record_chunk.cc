@@ -7,6 +7,7 @@
 #include "node/gateway/session/fetching.h"
 #include "schema/batch/batch_assembly.h"
 #include "schema/topics/shipped_source.h"
+#include "schema/util/owner_hash.h"
 
 namespace sedge::gateway::mqtt {
 namespace {
@@ -14,6 +15,11 @@ namespace {
 constexpr std::uint32_t kChunkFetchBytes = 256U << 10;
 constexpr std::size_t kMaxChunkRecords = 16'384;
 constexpr std::size_t kMaxChunkBytes = 2U << 20;
+
+std::uint64_t hash_of_partition(RecordOrigin origin) {
+    origin.offset = {};
+    return owner_hash(sedge::to_string(origin));
+}
 
 }  // namespace
 
@@ -65,6 +71,7 @@ void RecordChunk::add_batch(const BatchHeader& header, ByteView batch, std::stri
     const Result<BatchExtension> extension =
         origins ? read_extension(header, batch) : Result<BatchExtension>(BatchExtension());
     const std::uint64_t owner = extension.ok() && extension->step ? extension->owner : 0;
+    const std::uint64_t origin = is_copy ? hash_of_partition(origins->at(header.base_offset)) : 0;
     std::size_t view_bytes = 0;
     const auto add = [&](Offset offset, RecordView& record) {
         if (offset.value < end_) return true;
@@ -73,7 +80,7 @@ void RecordChunk::add_batch(const BatchHeader& header, ByteView batch, std::stri
             return false;
         }
         view_bytes += sizeof(ChunkRecord) + sizeof(std::string_view) + record.headers.size() * sizeof(RecordHeader);
-        records_.push_back({offset.value, header.epoch.value, MqttMessage(record), is_copy, owner});
+        records_.push_back({offset.value, header.epoch.value, MqttMessage(record), is_copy, owner, origin});
         if (records_.back().message.is_late) records_.pop_back();
         return true;
     };

@@ -20,8 +20,9 @@ struct ChunkRecord {
     std::uint64_t offset = 0;
     std::uint32_t epoch = 0;
     MqttMessage message;
-    bool is_copy = false;     // a link has brought it
-    std::uint64_t owner = 0;  // see BatchExtension::owner
+    bool is_copy = false;      // a link has brought it
+    std::uint64_t owner = 0;   // see BatchExtension::owner
+    std::uint64_t origin = 0;  // of a copy: a hash of the partition that had it first
 };
 
 // Of a fetch's response; nothing if it has none.

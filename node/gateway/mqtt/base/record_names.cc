@@ -96,7 +96,8 @@ std::size_t RecordNames::name(const MappedTopic& topic, std::uint32_t partition,
     if (!hidden.empty()) {
         context_.report_gap("subscribers of '" + std::string(excerpt(hidden)) +
                             "' do not get its records in the topic '" + topic.name() +
-                            "', because the rules now map it to '" + mesh_.topic_of(hidden).name() + "'");
+                            "', because the rules now map it to '" + mesh_.topic_of(hidden).name() +
+                            "'; write them there");
     }
     return removed;
 }

@@ -20,12 +20,13 @@ constexpr std::string_view kRelease03Source = "mqtt-retained";
 }  // namespace
 
 // A backup has the retained messages of its records, so restored ones do not count.
-RetainedLog::RetainedLog(const RetainedReading& parts, MappedTopic& topic, std::uint32_t partition)
+RetainedLog::RetainedLog(const RetainedReading& parts, MappedTopic& topic, std::uint32_t partition, bool is_added)
     : parts_(parts),
       topic_(topic),
       partition_(partition),
       history_(parts.context, topic, partition),
-      call_(parts.context.channel) {
+      call_(parts.context.channel),
+      ended_at_changes_(is_added ? parts.store.changes() : 0) {
     base_ = next_ = {0, own_start()};
     const RetainedCheckpoint* checkpoint = parts.store.checkpoint_of(topic);
     const bool is_added_at_level_4 = checkpoint != nullptr && !checkpoint->logs.empty() &&
@@ -72,7 +73,7 @@ std::optional<LogPoint> RetainedLog::review_goals() {
 void RetainedLog::move_to(LogPoint point) {
     base_ = next_ = {point.epoch, std::max(point.offset, own_start())};
     checked_epoch_ = 0;
-    settled_to_ = 0;
+    settled_to_ = ended_at_changes_ = 0;
     step_ = Step::reading;
     call_.cancel();
     held_.reset();
@@ -159,6 +160,7 @@ void RetainedLog::find_beginning() {
 
 void RetainedLog::fetch(std::optional<LogPoint> goal) {
     is_waiting_long_ = !goal && settled_to_ > next_.offset;
+    asked_at_changes_ = parts_.store.changes();
     const std::uint32_t wait_ms = is_waiting_long_ ? kFollowWaitMs : kGoalWaitMs;
     call_.start(fetch_of(topic_.name(), PartitionIndex{partition_}, Offset{next_.offset}, kRetainedFetchBytes, wait_ms),
                 [this, end = goal.value_or(LogPoint()).offset](const Reply& reply) { on_fetched(reply, end); });
@@ -263,12 +265,14 @@ void RetainedLog::release() {
         if (!counts(record)) continue;
         const std::string_view key = as_text(record.message.record.key.value_or(ByteView()));
         if (record.message.topic == key || (held->rules && topic_for(*held->rules, key) == topic_.name()))
-            parts_.store.on_record(topic_, partition_, record);
+            parts_.store.on_record(topic_, partition_, record,
+                                   {ended_at_changes_, follows_end_ && settled_to_ > chunk.begin()});
     }
     next_ = {std::max(next_.epoch, chunk.last_epoch()), chunk.end()};
     furthest_ = std::max(furthest_, chunk.end());
     if (!held->is_at_end) return;
     settled_to_ = next_.offset + 1;
+    ended_at_changes_ = asked_at_changes_;
     pause_until_ms_ = parts_.context.now_ms() + (chunk.end() > chunk.begin() ? kFollowPauseMs : 1);
 }
 

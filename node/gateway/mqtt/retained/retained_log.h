@@ -31,7 +31,8 @@ class RetainedLog {
         bool is_reached = false;
     };
 
-    RetainedLog(const RetainedReading& parts, MappedTopic& topic, std::uint32_t partition);
+    // `is_added`: the node has known the topic without this partition until now.
+    RetainedLog(const RetainedReading& parts, MappedTopic& topic, std::uint32_t partition, bool is_added);
     ~RetainedLog();
     RetainedLog(const RetainedLog&) = delete;
     RetainedLog& operator=(const RetainedLog&) = delete;
@@ -98,6 +99,8 @@ class RetainedLog {
     LogPoint checking_;                // the end and the epoch that check_ is about
     std::uint32_t checked_epoch_ = 0;  // the log of this epoch continues next_
     std::uint64_t pause_until_ms_ = 0;
+    // RetainedStore::changes() when the last fetch left, and when the last one left that found the end.
+    std::uint64_t asked_at_changes_ = 0, ended_at_changes_ = 0;
     bool follows_end_ = false, is_waiting_long_ = false;
 };
 

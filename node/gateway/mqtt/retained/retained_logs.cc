@@ -23,8 +23,9 @@ bool RetainedLogs::is_ready() const {
 RetainedLogs::Topic& RetainedLogs::fit(MappedTopic& mapped) {
     Topic& topic = topics_[mapped.name()];
     if (topic.mapped == nullptr || topic.tag != mapped.tag()) topic = {&mapped, mapped.tag()};
+    const bool is_grown = !topic.logs.empty() && is_keeper();
     while (topic.logs.size() < mapped.partitions()) {
-        topic.logs.emplace_back(parts_, mapped, static_cast<std::uint32_t>(topic.logs.size()));
+        topic.logs.emplace_back(parts_, mapped, static_cast<std::uint32_t>(topic.logs.size()), is_grown);
         topic.adopted.reset();
     }
     return topic;

@@ -7,6 +7,7 @@
 #include "node/gateway/mqtt/base/engine_limits.h"
 #include "schema/mqtt/topic_names.h"
 #include "schema/mqtt/topic_tags.h"
+#include "schema/util/printable.h"
 
 namespace sedge::gateway::mqtt {
 namespace {
@@ -66,12 +67,13 @@ bool RetainedStore::has_capacity_for(const RecordView& record) const {
 
 std::string RetainedStore::version_for(const RecordView& record) const {
     const auto slot = slots_.find(name_of(record));
-    if (slot == slots_.end() || !slot->second.latest().exists() || slot->second.latest().is_gone()) return {};
+    if (slot == slots_.end() || !slot->second.latest().exists()) return {};
     const MqttMessage last = slot->second.latest().message();
     if (last.version < record.timestamp_ms) return {};
-    // This mesh's own messages arrive in their order, so an equal version will do.
-    if (last.is_copied) return std::to_string(last.version + 1);
-    return last.version == record.timestamp_ms ? std::string() : std::to_string(last.version);
+    const std::uint64_t own = MqttMessage(record).version;
+    // This mesh's own publishes arrive in their order, so an equal version will do.
+    if (own > last.version || (own == last.version && last.is_from_mqtt && !last.is_copied)) return {};
+    return std::to_string(last.version + 1);
 }
 
 RetainedPlace RetainedStore::bound_in(const MappedTopic& topic, std::uint32_t partition) const {
@@ -157,29 +159,48 @@ const RetainedCheckpoint* RetainedStore::checkpoint_of(const MappedTopic& topic)
     return found != checkpoints_.end() && found->second.tag == topic.tag() ? &found->second : nullptr;
 }
 
-void RetainedStore::on_record(const MappedTopic& topic, std::uint32_t partition, const ChunkRecord& record) {
+// What the topic cannot take would hold up all later copies.
+bool RetainedStore::fits(const RecordView& record, bool reports) const {
+    if (batch_bytes_of(record) + kCopyHeaderBytes <= topic_.max_batch_bytes() &&
+        record.headers.size() + kCopyHeaders <= limits::kMaxVersion2Headers)
+        return reports ? has_capacity_for(record) : has_room_for(record);
+    if (reports)
+        context_.report_gap(
+            "'" + std::string(excerpt(name_of(record))) +
+            "' is left without a retained message, because its record is too large or has too many headers");
+    return false;
+}
+
+// Where no log orders two messages, what this node has seen counts for more than their writers' clocks.
+bool RetainedStore::is_older(const Slot& slot, Arrival arrival) const {
+    return slot.changed_at < arrival.after_changes ||
+           (arrival.is_fresh && slot.latest().message().version > context_.wall_ms());
+}
+
+void RetainedStore::on_record(const MappedTopic& topic, std::uint32_t partition, const ChunkRecord& record,
+                              Arrival arrival) {
     assert(tail_.is_loaded() && record.message.retain);
     RecordView kept = record.message.record;
     if (is_own_figure(name_of(kept))) return;
     std::erase_if(kept.headers, [](const RecordHeader& each) { return each.name == kCopiedHeader; });
-    if (record.is_copy) kept.headers.push_back({kCopiedHeader, as_bytes("1")});
+    const std::string origin = std::to_string(record.origin);
+    if (record.is_copy) kept.headers.push_back({kCopiedHeader, as_bytes(origin)});
     RetainedValue value{
         {}, &topic, topic.id_tag(), {RetainedPlace::Kind::exact, partition, {record.epoch, record.offset}}};
     value.set_record(kept);
     const auto known = slots_.find(name_of(kept));
-    if (known != slots_.end() && !replaces(mesh_.routes(), value, known->second.latest())) return;
-    const bool is_published_here = record.message.is_from_mqtt && !record.is_copy;
-    const bool is_copied = known != slots_.end() && stands_for(mesh_.routes(), known->second.copy, value);
-    if (!is_copied) {
-        // What the topic cannot take would hold up all later copies.
-        const bool fits = has_room_for(kept) && batch_bytes_of(kept) + kCopyHeaderBytes <= topic_.max_batch_bytes() &&
-                          kept.headers.size() + kCopyHeaders <= limits::kMaxVersion2Headers;
-        if (!fits && !is_published_here) ++context_.counters.rejected_retained;
-        if (!fits && known == slots_.end()) return;
-        const std::string version = is_published_here || record.is_copy ? std::string() : version_for(kept);
-        if (!version.empty()) kept.headers.push_back({kVersionHeader, as_bytes(version)});
-        if (!fits || !version.empty()) value.set_record(fits ? kept : as_cleared(kept));
+    const bool is_known = known != slots_.end(), is_published_here = record.message.is_from_mqtt && !record.is_copy;
+    const auto is_latest = [&] { return !is_known || replaces(mesh_.routes(), value, known->second.latest()); };
+    const bool was_latest = is_latest();
+    if (!was_latest && (record.message.is_from_mqtt || record.is_copy || !is_older(known->second, arrival))) return;
+    const bool is_copied = was_latest && is_known && stands_for(mesh_.routes(), known->second.copy, value);
+    const std::string version = is_copied || record.message.is_from_mqtt ? std::string() : version_for(kept);
+    if (!version.empty()) {
+        kept.headers.push_back({kVersionHeader, as_bytes(version)});
+        value.set_record(kept);
     }
+    if (!was_latest && !is_latest()) return;
+    if (!is_copied && !fits(kept, !is_published_here)) value.set_record(as_cleared(kept));
     const auto slot = slot_for(name_of(kept));
     if (is_copied) {
         slot->second.copy.place = value.place;

@@ -33,6 +33,12 @@ class RetainedStore {
         std::vector<TopicOffsets> ends{};
     };
 
+    // What the reader of a record knows of its age.
+    struct Arrival {
+        std::uint64_t after_changes = 0;  // the partition did not have it yet when changes() had this value
+        bool is_fresh = false;            // the reader has been waiting for it at the partition's end
+    };
+
     RetainedStore(EngineContext& context, MeshView& mesh);
     void set_listener(OnCopy on_copy) { on_copy_ = std::move(on_copy); }
 
@@ -59,7 +65,7 @@ class RetainedStore {
     // --- For the readers of the logs ---
     // nullptr if the topic has none.
     const RetainedCheckpoint* checkpoint_of(const MappedTopic& topic) const;
-    void on_record(const MappedTopic& topic, std::uint32_t partition, const ChunkRecord& record);
+    void on_record(const MappedTopic& topic, std::uint32_t partition, const ChunkRecord& record, Arrival arrival);
     // The partition's reader goes on at a checkpoint.
     void on_skipped(const MappedTopic& topic, std::uint32_t partition, const RetainedCheckpoint& checkpoint);
     // Records of the partition were deleted before they were read, so only their copies are left.
@@ -103,6 +109,8 @@ class RetainedStore {
     void apply_note(std::string_view key, ByteView value);
     void take_copy(Slots::iterator slot, RetainedValue copy);
     bool has_room_for(const RecordView& record) const;
+    bool fits(const RecordView& record, bool reports) const;
+    bool is_older(const Slot& slot, Arrival arrival) const;
     Slots::iterator slot_for(std::string_view name);
     void set_uncopied(Slots::iterator slot, std::optional<RetainedValue> value, bool awaits_copy = false);
     void drop_uncopied_if(const std::function<bool(const Slot&)>& is_outdated);

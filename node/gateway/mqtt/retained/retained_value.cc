@@ -26,6 +26,20 @@ bool has_higher_version(const MqttMessage& message, const MqttMessage& other) {
     return std::pair(message.version, payload_of(message)) > std::pair(other.version, payload_of(other));
 }
 
+std::string_view origin_of(const MqttMessage& copied) {
+    return as_text(std::ranges::find(copied.record.headers, kCopiedHeader, &RecordHeader::name)->value);
+}
+
+// A message that has ended with its topic still hides those that it had replaced in other topics.
+bool was_replaced_by_gone(const Routes& routes, const RetainedValue& value, const RetainedValue& gone) {
+    const MqttMessage own = value.message();
+    const auto leads_there = [&](const Routes::StoredSeam& each) {
+        return topic_for(each.seam.rules, own.topic) == gone.topic->name();
+    };
+    return value.topic != gone.topic && own.version <= gone.message().version &&
+           std::ranges::any_of(std::span(routes.seams()).subspan(next_seam_of(routes, value)), leads_there);
+}
+
 // A message that found no room has left only its timestamp.
 bool is_same_message(RecordView one, RecordView other) {
     if (one.timestamp_ms != other.timestamp_ms) return false;
@@ -65,10 +79,12 @@ std::size_t next_seam_of(const Routes& routes, const RetainedValue& value) {
 bool replaces(const Routes& routes, const RetainedValue& value, const RetainedValue& other) {
     assert(value.exists() && value.place.is_known());
     if (value.is_gone()) return false;
-    if (!other.exists() || other.is_gone()) return true;
+    if (!other.exists()) return true;
+    if (other.is_gone()) return !was_replaced_by_gone(routes, value, other);
     const MqttMessage own = value.message(), its = other.message();
     if (own.is_copied && its.is_copied) {
-        if (own.version != its.version) return own.version > its.version;
+        const bool is_in_order = other.place.is_known() && shares_log(value, other) && origin_of(own) == origin_of(its);
+        if (!is_in_order && own.version != its.version) return own.version > its.version;
     } else if (own.is_copied || its.is_copied) {
         if ((own.is_copied ? its : own).is_from_mqtt) return has_higher_version(own, its);
         if (own.is_copied && !has_higher_version(own, its)) return false;
