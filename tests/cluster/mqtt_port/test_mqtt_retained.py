@@ -1,6 +1,7 @@
 """Retained messages and other messages for devices, from the command line, HTTP, programs and links."""
 
 import json
+import subprocess
 import time
 
 import pytest
@@ -158,3 +159,22 @@ def test_health_tells_of_a_record_that_cannot_be_retained(new_node):
     headers = [part for number in range(4095) for part in ("-H", f"h{number}=1")]
     sedge.run("produce", "mqtt", "-K", ":", "-H", "mqtt.retain=1", *headers, stdin=b"a:new\n")
     wait_until(lambda: b"mqtt_gap" in sedge.run("--json", "cluster", "health", ok=False).stdout, "health tells")
+
+
+def test_an_open_transaction_hides_no_earlier_retained_message(new_node):
+    node = with_mqtt(new_node()).start()
+    sedge = Sedge(node)
+    retain(sedge, "a", "before")
+    words = ("produce", "mqtt", "-K", ":", "-H", "mqtt.retain=1", "--transactional-id", "t")
+    with sedge.spawn(*words, stdin=subprocess.PIPE) as writer:
+        writer.stdin.write(b"b:committed\n")
+        writer.stdin.flush()
+        wait_until(lambda: sedge.json("transaction", "list")["transactions"], "the transaction is open")
+        device = Device().connect(node)
+        for value, is_retained in (("1", True), ("2", False), ("3", True)):
+            device.publish("c", value, retain=is_retained)
+        panel = Device().connect(node).subscribe("#")
+        assert panel.payloads(2) == [b"before", b"3"]
+        writer.communicate(timeout=60)
+    device.publish("c", "4")
+    assert panel.payloads(3) == [b"committed", b"3", b"4"]

@@ -48,9 +48,10 @@ void SessionDelivery::send_records() {
     FeedReader& reader = *subscriptions_.reader();
     for (std::size_t steps = kRetainedScanStep;;) {
         const SubscriptionSet::Scan* scan = subscriptions_.next_scan();
-        is_cut_open_ = scan != nullptr && !scan->cut->is_done(core_.task);
+        const std::vector<TopicOffsets>* place = scan != nullptr ? subscriptions_.place_of(*scan) : nullptr;
+        is_cut_open_ = scan != nullptr && place == nullptr;
         if (is_cut_open_) return;
-        reader.hold_at(scan != nullptr ? &scan->cut->ends() : nullptr);
+        reader.hold_at(place);
         if (window_.has_capacity(QoS::at_most_once)) reader.catch_up();
         if (scan == nullptr || !reader.has_reached_hold() || !send_retained(*scan, steps)) return;
     }
@@ -65,6 +66,7 @@ bool SessionDelivery::may_have_got(const MqttMessage& message) const {
 
 // QoS 0 is not kept for a client that is away. That also keeps a successor with older cursors from repeating it.
 bool SessionDelivery::offer(const MqttMessage& message, const RecordPlace& place, bool is_backlog) {
+    if (subscriptions_.must_wait_at(message, place)) return false;
     if (early_ && early_->on_read({place.feed->name(), place.partition}, message.number) && message.may_be_early())
         return true;
     const std::optional<DeliveryTerms> terms = subscriptions_.terms_for(message, place);

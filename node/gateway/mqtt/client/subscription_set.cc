@@ -271,6 +271,7 @@ void SubscriptionSet::on_unsubscribe(const Unsubscribe& unsubscribe) {
             continue;
         }
         if (core_.is_persistent() || is_shared(text)) core_.store_before_sending();
+        if (early_scans_) early_scans_->remove(found->first);
         remove(found);
         unsuback.reasons.push_back(Reason::success);
     }
@@ -331,6 +332,7 @@ void SubscriptionSet::remove_scan(const Subscriptions::value_type& subscription)
 // Scans without a cut share one. During an outage it takes the messages that the node has.
 SubscriptionSet::Scan* SubscriptionSet::next_scan() {
     SessionServices& services = core_.services;
+    if (early_scans_) early_scans_->poll(core_.task);
     if (scans_.empty()) return nullptr;
     if (scans_.front().cut) return &scans_.front();
     if (!services.retained.need() && services.retained.is_down()) {
@@ -347,6 +349,21 @@ SubscriptionSet::Scan* SubscriptionSet::next_scan() {
         cut->give_up();
     for (auto each = scans_.begin(); each != scans_.end() && !each->cut; ++each) each->cut = cut;
     return &scans_.front();
+}
+
+// An open transaction need not hold up the scan, unless the session is owed the records behind that transaction.
+const std::vector<TopicOffsets>* SubscriptionSet::place_of(const Scan& scan) {
+    if (scan.cut->is_done(core_.task)) return &scan.cut->ends();
+    if (!scan.is_new || core_.is_persistent()) return nullptr;
+    const std::string& filter = scan.subscription->first;
+    const std::vector<TopicOffsets>* stable = scan.cut->find_stable_ends(core_.task);
+    const auto shares_topics = [&](const auto& other) {
+        return other.first != filter && overlaps(other.first, filter);
+    };
+    if (stable == nullptr || std::ranges::any_of(subscriptions_, shares_topics)) return nullptr;
+    if (!early_scans_) early_scans_ = std::make_unique<EarlyScans>();
+    early_scans_->add(filter, scan.cut, *stable);
+    return stable;
 }
 
 void SubscriptionSet::advance_scan(std::optional<std::string> from) {
@@ -380,6 +397,8 @@ std::optional<DeliveryTerms> SubscriptionSet::terms_for(const MqttMessage& messa
         if (subscription.no_local && message.no_local_id == core_.client_id()) return;
         if (place.feed != nullptr &&
             (place.is_before(subscription.since) || (!message.retain && is_before_cut(text, place))))
+            return;
+        if (early_scans_ && place.feed != nullptr && early_scans_->hides(text, message, place, core_.services.retained))
             return;
         if (!terms) terms.emplace();
         terms->qos = std::max(terms->qos, std::min(subscription.qos, message.qos));

@@ -17,6 +17,7 @@
 
 #include "node/gateway/mqtt/client/send_window.h"
 #include "node/gateway/mqtt/client/subscription_start.h"
+#include "node/gateway/mqtt/retained/early_scans.h"
 
 namespace sedge::gateway::mqtt {
 
@@ -58,6 +59,13 @@ class SubscriptionSet {
     const StoredSubscription* find(std::string_view text) const;
     // The oldest, with a cut; nullptr if there is none, or the retained messages cannot be loaded.
     Scan* next_scan();
+    // Where the reader must stand when the scan's messages are sent; nullptr, and the task is woken, until that is
+    // known.
+    const std::vector<TopicOffsets>* place_of(const Scan& scan);
+    // Whether terms_for() cannot tell yet.
+    bool must_wait_at(const MqttMessage& message, const RecordPlace& place) const {
+        return early_scans_ && message.retain && early_scans_->must_wait_at(place);
+    }
     bool has_scans() const { return !scans_.empty(); }
     // Notes how far next_scan() has come. Nothing ends it.
     void advance_scan(std::optional<std::string> from);
@@ -98,6 +106,7 @@ class SubscriptionSet {
     std::unique_ptr<SubscriptionStart> start_;
     std::list<Scan> scans_;  // in the order of their cuts
     ScanIndex scan_index_;
+    std::unique_ptr<EarlyScans> early_scans_;
     std::set<std::string, std::less<>> changed_;  // filters, since the last store_into()
     std::size_t bytes_ = 0;
     std::uint32_t no_locals_ = 0;

@@ -11,6 +11,10 @@ namespace {
 // Then SUBACK leaves, and the subscription's messages wait for the logs instead.
 constexpr std::uint64_t kReadBeforeSubackMs = 1'500;
 
+bool are_reached(const RetainedLogs::Goals& goals) {
+    return std::ranges::all_of(goals, [](const auto& goal) { return goal->is_reached; });
+}
+
 }  // namespace
 
 RetainedCut::RetainedCut(EngineContext& context, RetainedStore& retained, RetainedLogs& logs,
@@ -33,9 +37,27 @@ bool RetainedCut::is_done(EngineTask& task) {
     return false;
 }
 
-bool RetainedCut::has_read_logs() const {
-    return std::ranges::all_of(goals_, [](const auto& goal) { return goal->is_reached; });
+const std::vector<TopicOffsets>* RetainedCut::find_stable_ends(EngineTask& task) {
+    if (!has_ends(task)) return nullptr;
+    if (!stable_ends_) {
+        if (!query_) query_.emplace(feeds_, task.number(), Isolation::committed);
+        if (!query_->is_done()) return nullptr;
+        const std::vector<TopicOffsets> stable = query_->offsets();
+        query_.reset();
+        for (TopicOffsets& end : stable_ends_.emplace(ends())) {
+            const TopicOffsets* other = find_offsets(stable, end.topic);
+            if (other == nullptr || other->tag != end.tag) continue;
+            for (std::size_t partition = 0; partition < std::min(end.offsets.size(), other->offsets.size());
+                 ++partition) {
+                if (other->offsets[partition] < end.offsets[partition]) end.take_from(*other, partition);
+            }
+        }
+        logs_.add_goals(*stable_ends_, stable_goals_);
+    }
+    return are_reached(stable_goals_) ? &*stable_ends_ : nullptr;
 }
+
+bool RetainedCut::has_read_logs() const { return are_reached(goals_); }
 
 void RetainedCut::give_up() {
     horizon_ = {};

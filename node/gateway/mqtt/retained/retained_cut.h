@@ -27,6 +27,10 @@ class RetainedCut {
     // The store has all messages within horizon(). A late copy can make it false again for a while.
     bool is_done(EngineTask& task);
 
+    // Instead of is_done(): where open transactions hold up the logs before ends(), once the store has all messages up
+    // to there. nullptr until then.
+    const std::vector<TopicOffsets>* find_stable_ends(EngineTask& task);
+
     // Whether the logs are read as far as the cut has asked yet.
     bool has_read_logs() const;
     // Takes what the node has at once, for a subscriber that gets only relayed messages.
@@ -48,7 +52,8 @@ class RetainedCut {
     RetainedLogs& logs_;
     std::vector<TopicFeed*> feeds_;
     RetainedStore::Horizon horizon_;
-    RetainedLogs::Goals goals_;
+    RetainedLogs::Goals goals_, stable_goals_;
+    std::optional<std::vector<TopicOffsets>> stable_ends_;
     std::optional<LogTail::SyncTicket> sync_;
     std::optional<EndsQuery> query_;
     std::uint64_t step_since_ms_;
