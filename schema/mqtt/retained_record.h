@@ -15,6 +15,8 @@ namespace sedge::mqtt {
 
 inline constexpr std::string_view kRetainHeader = "mqtt.retain";
 inline constexpr std::string_view kPlaceHeader = "mqtt.place";
+// Of a retained message whose timestamp is not above the version of the one that it replaces: a number that is.
+inline constexpr std::string_view kVersionHeader = "mqtt.version";
 // With a topic's name it is the key of that topic's checkpoint, and no MQTT topic.
 inline constexpr std::string_view kCheckpointKeyPrefix = "#read/";
 

@@ -1,6 +1,7 @@
 // `sedge mqtt publish` and `sedge mqtt retained ...`: the work.
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <thread>
 
 #include "client/cli/backup/mesh_calls.h"
@@ -44,6 +45,7 @@ class MqttMessages {
     backup::MeshCalls mesh_;
     Producer producer_;
     mqtt::RetainedListing listing_;
+    std::map<std::string, std::uint64_t> replaced_;  // the timestamps that the listing had at send()
     const std::uint64_t timestamp_ms_ = unix_time_ms();
 };
 
@@ -69,6 +71,12 @@ std::future<Delivery> MqttMessages::send(const std::string& topic, const std::st
                                          bool retain) {
     ProducerRecord record{topic, as_bytes(name), as_bytes(value), {}, timestamp_ms_};
     if (retain) record.headers.push_back({mqtt::kRetainHeader, as_bytes("1")});
+    std::string version;
+    if (const auto old = listing_.messages().find(name); old != listing_.messages().end()) {
+        replaced_[name] = old->second.timestamp_ms;
+        if (old->second.timestamp_ms >= timestamp_ms_) version = std::to_string(old->second.timestamp_ms + 1);
+    }
+    if (!version.empty()) record.headers.push_back({mqtt::kVersionHeader, as_bytes(version)});
     return producer_.submit(record);
 }
 
@@ -87,7 +95,7 @@ bool MqttMessages::await_listing(const std::string& filter, std::vector<std::str
     const auto is_listed = [&](const std::string& name) {
         const auto found = listing_.messages().find(name);
         if (found == listing_.messages().end()) return value.empty();
-        return as_text(found->second.value) == value || found->second.timestamp_ms > timestamp_ms_;
+        return as_text(found->second.value) == value || found->second.timestamp_ms != replaced_[name];
     };
     for (const std::uint64_t deadline_ms = monotonic_ms() + kListedWithinMs; !names.empty();) {
         if (const Status status = list(filter); !status.ok()) return status.code == ErrorCode::not_authorized;
@@ -106,8 +114,7 @@ Context with_given_timeout(Context context) {
 int complain_of_listing() {
     complain(
         "the change is stored, but the retained messages do not show it yet; `sedge cluster health` tells whether a "
-        "node with an "
-        "MQTT port is down, or the retained messages are at their limit");
+        "node with an MQTT port is down, a transaction is open, or the retained messages are at their limit");
     return kLeftUndone;
 }
 
@@ -129,6 +136,7 @@ int mqtt_publish(const Context& context, const MqttArguments& arguments) {
     MqttMessages messages(timed);
     const Result<std::string> topic = messages.topic_for(name, arguments.retain);
     if (!topic.ok()) return report_failure(context, "publish to " + quoted, topic.status());
+    if (arguments.retain) (void)messages.list(name);  // a user that may only write goes on without
     const Delivery stored = messages.send(*topic, name, arguments.value, arguments.retain).get();
     if (!stored.status.ok()) return report_failure(context, "publish to " + quoted, stored.status);
     const std::string text =

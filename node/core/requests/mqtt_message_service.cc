@@ -48,7 +48,9 @@ Result<FindMqttTopicResponse> MqttMessageService::find_topic(const ConnectionId&
     if (const auto problem = mqtt::topic_name_problem(name))
         return Status{ErrorCode::bad_request, "the MQTT topic is invalid: " + std::string(*problem)};
     const std::vector<MqttRule> rules = rules_.all();
-    if (!mqtt::is_open_to_publishers(rules, name))
+    // A retained message must be clearable after its rule is gone.
+    const bool may_be_left = request.retain && !mqtt::matches("$SYS/#", name);
+    if (!may_be_left && !mqtt::is_open_to_publishers(rules, name))
         return Status{ErrorCode::bad_request, "the MQTT topic begins with '$', and no rule names it"};
     const std::string topic(mqtt::topic_for(rules, name));
     if (Status status = authorizer_.check_key(from, "find_mqtt_topic", Operation::write, topic, as_bytes(name));

@@ -178,3 +178,12 @@ def test_an_open_transaction_hides_no_earlier_retained_message(new_node):
         writer.communicate(timeout=60)
     device.publish("c", "4")
     assert panel.payloads(3) == [b"committed", b"3", b"4"]
+
+
+def test_a_message_below_a_dollar_can_be_cleared_after_its_rule(new_node):
+    sedge = Sedge(with_mqtt(new_node()).start())
+    sedge.run("mqtt", "rule", "add", "$x/#", "x")
+    retain(sedge, "$x/1", "v")
+    sedge.run("mqtt", "rule", "remove", "$x/#")
+    assert sedge.json("mqtt", "retained", "clear", "$x/#")["cleared"] == ["$x/1"]
+    assert listed(sedge, "$x/#") == {}

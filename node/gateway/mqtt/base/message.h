@@ -27,9 +27,7 @@ inline constexpr std::string_view kRelayedHeader = "mqtt.relayed";
 // From a node that delivers early: the record's number among those that the node has queued for the partition.
 inline constexpr std::string_view kNumberHeader = "mqtt.number";
 
-// Of a retained message whose timestamp is not above the version of the one that it replaces: a number that is.
-inline constexpr std::string_view kVersionHeader = "mqtt.version";
-// Of a retained message that a link has brought.
+// Of a retained message that a link has brought; see ChunkRecord::origin.
 inline constexpr std::string_view kCopiedHeader = "mqtt.copied";
 
 inline constexpr std::string_view kExpiryHeader = "mqtt.message_expiry";
