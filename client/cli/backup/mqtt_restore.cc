@@ -15,6 +15,8 @@ namespace {
 constexpr std::size_t kMqttMergeBatchBytes = 256U << 10U;
 constexpr int kMaxMqttMergeRaces = 200;
 
+std::string mqtt_topic_of(const RecordView& record) { return std::string(as_text(record.key.value_or(ByteView()))); }
+
 }  // namespace
 
 bool is_mqtt_state(const TopicCopy& copy) { return copy.name == kMqttSessionsTopic || copy.name == kMqttRetainedTopic; }
@@ -32,12 +34,34 @@ Status MqttRestore::restore_rules() {
 
 Status MqttRestore::restore_state(std::size_t copy, std::uint32_t replicas) {
     const PartitionAddress to{manifest_.copies[copy].name, {}};
-    if (!admin_.describe_topic(to.topic).ok()) {
-        const auto made =
-            admin_.create_topic({to.topic, 1, replicas, {kMqttTopicSettings.begin(), kMqttTopicSettings.end()}});
-        if (!made.ok() && made.status().code != ErrorCode::topic_exists) return made.status();
+    if (Status status = create_if_missing(to, replicas); !status.ok()) return status;
+    if (to.topic == kMqttSessionsTopic) return restore_sessions(copy, to);
+    Messages messages;
+    const Status status = read_retained(copy, messages);
+    return status.ok() ? restore_retained(std::move(messages), to) : status;
+}
+
+Status MqttRestore::restore_retained_of(const std::set<std::string_view>& topics, std::uint32_t replicas) {
+    const PartitionAddress to{std::string(kMqttRetainedTopic), {}};
+    Messages messages;
+    for (std::size_t copy = 0; copy < manifest_.copies.size(); ++copy) {
+        if (manifest_.copies[copy].name != to.topic) continue;
+        messages.clear();
+        if (Status status = read_retained(copy, messages); !status.ok()) return status;
     }
-    return to.topic == kMqttSessionsTopic ? restore_sessions(copy, to) : restore_retained(copy, to);
+    std::erase_if(messages, [&](const auto& each) {
+        const auto holder = mqtt::stored_in_of(mqtt::unpack_record(each.second).value_or(RecordView()));
+        return !holder || !topics.contains(holder->topic);
+    });
+    const Status status = messages.empty() ? Status{} : create_if_missing(to, replicas);
+    return status.ok() ? restore_retained(std::move(messages), to) : status;
+}
+
+Status MqttRestore::create_if_missing(const PartitionAddress& to, std::uint32_t replicas) {
+    if (admin_.describe_topic(to.topic).ok()) return {};
+    const auto made =
+        admin_.create_topic({to.topic, 1, replicas, {kMqttTopicSettings.begin(), kMqttTopicSettings.end()}});
+    return made.ok() || made.status().code == ErrorCode::topic_exists ? Status{} : made.status();
 }
 
 Status MqttRestore::read(std::size_t copy, const std::function<void(const RecordView&)>& on_record) const {
@@ -102,20 +126,21 @@ bool MqttRestore::is_newer(const RecordView& present) {
     return !holder || place_in(holder->topic) == mqtt::stored_in(holder->topic, holder->tag);
 }
 
-// Each batch is appended only where the topic was read to, so it replaces no newer message.
-Status MqttRestore::restore_retained(std::size_t copy, const PartitionAddress& to) {
-    std::map<std::string, Buffer, std::less<>> messages;
-    const auto name_of = [](const RecordView& record) { return std::string(as_text(record.key.value_or(ByteView()))); };
-    const auto forget = [&](const RecordView& record) { messages.erase(name_of(record)); };
-    Status status = read(copy, [&](const RecordView& record) {
-        forget(record);
-        if (record.value && mqtt::is_topic_name(name_of(record)))
-            messages.emplace(name_of(record), mqtt::pack_record(record));
+Status MqttRestore::read_retained(std::size_t copy, Messages& messages) const {
+    return read(copy, [&](const RecordView& record) {
+        const std::string name = mqtt_topic_of(record);
+        messages.erase(name);
+        if (record.value && mqtt::is_topic_name(name)) messages.emplace(name, mqtt::pack_record(record));
     });
+}
+
+// Each batch is appended only where the topic was read to, so it replaces no newer message.
+Status MqttRestore::restore_retained(Messages messages, const PartitionAddress& to) {
+    Status status;
     Offset position;
     for (int races = 0; status.ok() && !messages.empty();) {
         status = mesh_.read_to_end(to, position, [&](const RecordView& present) {
-            if (is_newer(present)) forget(present);
+            if (is_newer(present)) messages.erase(mqtt_topic_of(present));
         });
         BatchBuilder batch;
         for (const auto& [name, packed] : messages) {

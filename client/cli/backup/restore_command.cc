@@ -49,6 +49,7 @@ class RestoreRun {
     void restore_users();
     void restore_invitations();
     void restore_mqtt(bool with_rules);
+    void restore_retained_of_topics();
     void finish_topics();
 
   private:
@@ -233,6 +234,18 @@ void RestoreRun::restore_mqtt(bool with_rules) {
     }
 }
 
+// A user who may restore the topics need not be allowed this.
+void RestoreRun::restore_retained_of_topics() {
+    std::set<std::string_view> topics;
+    std::uint32_t replicas = 1;
+    for (const TopicPlan& topic : plan_.topics) {
+        topics.insert(manifest_.copies[topic.copy].name);
+        replicas = std::max(replicas, topic.replicas);
+    }
+    const Status status = MqttRestore(directory_, manifest_, admin_, mesh_).restore_retained_of(topics, replicas);
+    if (!status.ok()) report_.note("the topics' retained MQTT messages are not restored: " + status.message);
+}
+
 void RestoreRun::finish_topics() {
     ParallelWork work(context_, "configuring", "topics");
     work.run(plan_.topics.size(), [&](std::size_t i) {
@@ -296,6 +309,7 @@ int restore(const Context& context, const Arguments& given) {
     if (!report.has_problems()) run.restore_users();
     if (!report.has_problems() && arguments.includes_users()) run.restore_invitations();
     if (!report.has_problems()) run.restore_mqtt(!given.as && given.topics.empty() && given.copies.empty());
+    if (!report.has_problems() && !given.as && !given.topics.empty()) run.restore_retained_of_topics();
     if (!report.has_problems()) run.finish_topics();
     if (report.has_problems()) report.problem("the restore is unfinished; run the same command again to continue it");
     Manifest shown = *manifest;

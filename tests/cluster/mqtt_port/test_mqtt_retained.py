@@ -85,7 +85,8 @@ def test_http_sets_clears_and_lists_in_pages(new_node):
     assert api.refusal("GET", "/mqtt/retained?filter=%23/a").startswith("400")
 
 
-def test_a_restore_brings_back_what_ended_with_its_topic_but_nothing_cleared(new_node, tmp_path):
+@pytest.mark.parametrize("choice", [(), ("--topic", "mqtt")])
+def test_a_restore_brings_back_what_ended_with_its_topic_but_nothing_cleared(new_node, tmp_path, choice):
     node = with_mqtt(new_node()).start()
     sedge = Sedge(node)
     sedge.run("topic", "create", "mqtt", "--partitions", "3")
@@ -96,7 +97,7 @@ def test_a_restore_brings_back_what_ended_with_its_topic_but_nothing_cleared(new
     sedge.run("mqtt", "retained", "clear", "cleared/after")
     sedge.run("topic", "delete", "mqtt")
     panel = Device().connect(node).subscribe("#")  # which creates the topic again
-    sedge.run("restore", tmp_path / "backup")
+    sedge.run("restore", tmp_path / "backup", *choice)
     assert listed(sedge) == {"kept": "1"}
     retain(sedge, "last", "2")
     assert panel.payloads(1) == [b"2"]
