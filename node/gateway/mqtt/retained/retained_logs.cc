@@ -85,6 +85,10 @@ void RetainedLogs::poll() {
     if (fitted_version_ != version) {
         fitted_version_ = version;
         std::vector<MappedTopic*> existing = parts_.mesh.existing_topics();
+        // A node without clients does not move to new rules, but programs do.
+        for (MappedTopic* each : parts_.mesh.topics_of(parts_.mesh.last_wanted_rules())) {
+            if (each->exists()) existing.push_back(each);
+        }
         std::erase_if(existing, [](const MappedTopic* each) { return !each->is_known(); });
         std::erase_if(topics_, [&](const auto& each) { return std::ranges::count(existing, each.second.mapped) == 0; });
         for (MappedTopic* mapped : existing) fit(*mapped);
