@@ -41,6 +41,7 @@ function(sedge_release_test name)
 endfunction()
 sedge_release_test(released_programs)
 sedge_release_test(upgrade)
+sedge_release_test(upgrade_mqtt)
 sedge_release_test(released_command test_version_1_readers.py -k released_command)
 
 if(NOT CMAKE_CXX_FLAGS_DEBUG MATCHES "sanitize" OR NOT CMAKE_BUILD_TYPE STREQUAL "Debug")

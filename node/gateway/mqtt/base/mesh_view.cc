@@ -420,12 +420,14 @@ void MeshView::on_nodes(const std::vector<NodeInfo>& nodes) {
     context_.is_mesh_upgraded = true;
     Routes::Names writers, unheard;
     for (const NodeInfo& node : nodes) {
-        if (node.version.empty() || node.version.starts_with("sedge 0.2.")) context_.is_mesh_upgraded = false;
+        // Release 0.2 does not tell whether it has an MQTT port.
+        const bool may_be_02 = node.version.empty() || node.version.starts_with("sedge 0.2.");
+        if (may_be_02) context_.is_mesh_upgraded = false;
         if (std::ranges::any_of(node.labels, [](const auto& label) { return label.first == kMqttLabel; }))
             writers.insert(node.name);
         if (node.version.empty()) unheard.insert(node.name);
         members_.insert(node.name);
-        const bool may_write = writers.contains(node.name) || node.version.empty();
+        const bool may_write = writers.contains(node.name) || may_be_02;
         if (may_write) possible_writers_.insert(node.name);
         if (node.state == "left" || !may_write) stopped_.insert(node.name);
         if (node.state != "alive" && node.state != "suspect") continue;

@@ -1,0 +1,29 @@
+"""MQTT devices and retained messages while a release is replaced."""
+
+import pytest
+
+from harness import Mesh, Sedge, wait_until
+from harness.node import BIN
+from mqtt_support import Device, with_mqtt
+from releases import RELEASES
+
+pytestmark = pytest.mark.parametrize("release", [each for each in RELEASES if each.storage_format >= 2], ids=str)
+
+
+def upgrade(node):
+    assert node.stop() == 0
+    node.program = BIN / "sedged"
+    node.start()
+
+
+def test_an_upgraded_node_leaves_the_devices_of_older_ones_connected(new_node, release):
+    mesh = Mesh(new_node, 3)
+    for node in mesh.nodes:
+        with_mqtt(node).program = release.programs / "sedged"
+    first, second, _ = mesh.start().nodes
+    panel = Device("panel").connect(second).subscribe("#")
+    upgrade(first)
+    Device("brief", expiry_s=3).connect(first).paho.disconnect()
+    wait_until(lambda: first.metric("sedge_mqtt_expired_sessions_total"), "the node has looked at all sessions")
+    Device().connect(first).publish("a", "1")
+    assert panel.payloads(1) == [b"1"]
