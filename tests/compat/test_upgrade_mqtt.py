@@ -27,3 +27,16 @@ def test_an_upgraded_node_leaves_the_devices_of_older_ones_connected(new_node, r
     wait_until(lambda: first.metric("sedge_mqtt_expired_sessions_total"), "the node has looked at all sessions")
     Device().connect(first).publish("a", "1")
     assert panel.payloads(1) == [b"1"]
+
+
+def test_a_restore_brings_back_the_releases_retained_message(new_node, release, tmp_path):
+    node = with_mqtt(new_node())
+    node.program = release.programs / "sedged"
+    Device().connect(node.start()).publish("a", "1", retain=True)
+    upgrade(node)
+    sedge = Sedge(node)
+    wait_until(lambda: b"stored_in" in sedge.run("--json", "consume", "__mqtt_retained", "-e").stdout, "it has a topic")
+    sedge.run("backup", tmp_path / "backup")
+    sedge.run("topic", "delete", "mqtt")
+    sedge.run("restore", tmp_path / "backup")
+    assert [each["value"] for each in sedge.json("mqtt", "retained", "list")["messages"]] == ["1"]

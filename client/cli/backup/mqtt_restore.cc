@@ -123,7 +123,7 @@ const std::string& MqttRestore::place_in(std::string_view topic) {
 bool MqttRestore::is_newer(const RecordView& present) {
     if (!present.value) return !present.headers.empty();
     const std::optional<mqtt::StoredIn> holder = mqtt::stored_in_of(present);
-    return !holder || place_in(holder->topic) == mqtt::stored_in(holder->topic, holder->tag);
+    return holder && place_in(holder->topic) == mqtt::stored_in(holder->topic, holder->tag);
 }
 
 Status MqttRestore::read_retained(std::size_t copy, Messages& messages) const {
@@ -139,9 +139,17 @@ Status MqttRestore::restore_retained(Messages messages, const PartitionAddress& 
     Status status;
     Offset position;
     for (int races = 0; status.ok() && !messages.empty();) {
+        std::set<std::string> unnamed;  // release 0.2 has named no topic, so a node writes such a message again
         status = mesh_.read_to_end(to, position, [&](const RecordView& present) {
-            if (is_newer(present)) messages.erase(mqtt_topic_of(present));
+            const std::string name = mqtt_topic_of(present);
+            unnamed.erase(name);
+            if (present.value && !mqtt::stored_in_of(present)) {
+                unnamed.insert(name);
+            } else if (is_newer(present)) {
+                messages.erase(name);
+            }
         });
+        for (const std::string& name : unnamed) messages.erase(name);
         BatchBuilder batch;
         for (const auto& [name, packed] : messages) {
             if (!batch.empty() && batch.size_bytes() + packed.size() > kMqttMergeBatchBytes) break;
