@@ -108,12 +108,17 @@ TEST_CASE("only the records from feature level 4 on set retained messages", "[re
     MqttWorld world(1, 1, {}, MqttBug::none, false, node::kFeatureLevel3);
     ScriptedClient(world, clean_connect("d")).publish("t/a", "device's", kQos1, true);
     retain_natively(world, "mqtt", "t/a", "too early");
+    world.ask(CreateTopicRequest{"old", 1, 1, {}});
     CHECK(retained_at(world, 0) == Texts{"device's"});
     world.site.node(0).feature_level = node::kFeatureLevel4;
     cut_all_power(world);
     retain_natively(world, "mqtt", "t/b", "program's");
     cut_all_power(world);
     CHECK(retained_at(world, 0) == Texts{"device's", "program's"});
+    retain_natively(world, "old", "u/a", "ahead of its rule");
+    world.ask(AddMqttRuleRequest{"u/#", "old"});
+    world.pass(3'000);
+    CHECK(retained_at(world, 0) == Texts{"device's", "program's", "ahead of its rule"});
 }
 
 TEST_CASE("a record in another topic than its key's sets no retained message", "[retained]") {

@@ -20,19 +20,20 @@ constexpr std::string_view kRelease03Source = "mqtt-retained";
 }  // namespace
 
 // A backup has the retained messages of its records, so restored ones do not count.
-RetainedLog::RetainedLog(const RetainedReading& parts, MappedTopic& topic, std::uint32_t partition, bool is_added)
+RetainedLog::RetainedLog(const RetainedReading& parts, MappedTopic& topic, std::uint32_t partition, Novelty novelty)
     : parts_(parts),
       topic_(topic),
       partition_(partition),
       history_(parts.context, topic, partition),
       call_(parts.context.channel),
-      ended_at_changes_(is_added ? parts.store.changes() : 0) {
+      ended_at_changes_(novelty == Novelty::added_partition ? parts.store.changes() : 0) {
     base_ = next_ = {0, own_start()};
     const RetainedCheckpoint* checkpoint = parts.store.checkpoint_of(topic);
     const bool is_added_at_level_4 = checkpoint != nullptr && !checkpoint->logs.empty() &&
                                      partition >= checkpoint->logs.size() &&
                                      checkpoint->logs.front().counts_from != RetainedCheckpoint::kOnlyCopies;
-    if (topic.is_of_level_4() || is_added_at_level_4) return;
+    if (topic.is_of_level_4() || is_added_at_level_4 || (novelty == Novelty::added_rule && checkpoint == nullptr))
+        return;
     counts_from_ = RetainedCheckpoint::kOnlyCopies;
     step_ = Step::finding_end;
 }

@@ -31,8 +31,10 @@ class RetainedLog {
         bool is_reached = false;
     };
 
-    // `is_added`: the node has known the topic without this partition until now.
-    RetainedLog(const RetainedReading& parts, MappedTopic& topic, std::uint32_t partition, bool is_added);
+    // Why the keeper, while it runs, begins to read a partition.
+    enum class Novelty : std::uint8_t { none, added_partition, added_rule };
+
+    RetainedLog(const RetainedReading& parts, MappedTopic& topic, std::uint32_t partition, Novelty novelty);
     ~RetainedLog();
     RetainedLog(const RetainedLog&) = delete;
     RetainedLog& operator=(const RetainedLog&) = delete;

@@ -20,12 +20,30 @@ bool RetainedLogs::is_ready() const {
            (parts_.store.tail().is_loaded() || parts_.store.topic().seen_id_tag() == 0U);
 }
 
+RetainedLog::Novelty RetainedLogs::novelty_of(const Topic& topic) const {
+    using enum RetainedLog::Novelty;
+    if (!is_keeper()) return none;
+    if (!topic.logs.empty()) return added_partition;
+    return first_topics_.empty() || first_topics_.contains(topic.mapped->name()) ? none : added_rule;
+}
+
+void RetainedLogs::note_first_topics() {
+    MeshView& mesh = parts_.mesh;
+    if (!first_topics_.empty() || !parts_.context.are_writes_fenced() || mesh.wanted_rules() == nullptr) return;
+    const auto note = [&](const Routes::Rules& rules) {
+        for (const MappedTopic* each : mesh.topics_of(rules)) first_topics_.insert(each->name());
+    };
+    note(*mesh.wanted_rules());
+    note(mesh.routes().rules());
+    std::ranges::for_each(mesh.routes().other_rules(), note);
+}
+
 RetainedLogs::Topic& RetainedLogs::fit(MappedTopic& mapped) {
     Topic& topic = topics_[mapped.name()];
     if (topic.mapped == nullptr || topic.tag != mapped.tag()) topic = {&mapped, mapped.tag()};
-    const bool is_grown = !topic.logs.empty() && is_keeper();
+    const RetainedLog::Novelty novelty = novelty_of(topic);
     while (topic.logs.size() < mapped.partitions()) {
-        topic.logs.emplace_back(parts_, mapped, static_cast<std::uint32_t>(topic.logs.size()), is_grown);
+        topic.logs.emplace_back(parts_, mapped, static_cast<std::uint32_t>(topic.logs.size()), novelty);
         topic.adopted.reset();
     }
     return topic;
@@ -81,6 +99,7 @@ bool RetainedLogs::depends_on_copies(const std::vector<TopicOffsets>& ends) cons
 
 void RetainedLogs::poll() {
     if (!is_ready()) return;
+    note_first_topics();
     const std::uint64_t version = parts_.mesh.version() + parts_.mesh.routes().version();
     if (fitted_version_ != version) {
         fitted_version_ = version;

@@ -7,6 +7,8 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <optional>
+#include <set>
 #include <vector>
 
 #include "node/gateway/mqtt/retained/retained_log.h"
@@ -37,12 +39,15 @@ class RetainedLogs {
     void poll();
 
   private:
+    RetainedLog::Novelty novelty_of(const Topic& topic) const;
+    void note_first_topics();
     Topic& fit(MappedTopic& mapped);
     void adopt_checkpoint(Topic& topic);
     void on_copy(std::string_view name, const RetainedValue& copy);
 
     const RetainedReading parts_;
     Topics topics_;
+    std::set<std::string_view> first_topics_;  // of the rules, when this node first knew them at feature level 4
     std::uint64_t fitted_version_ = 0;
 };
 
