@@ -246,4 +246,23 @@ TEST_CASE("a record that found no room is not retained later", "[retained]") {
     CHECK(retained_at(world, 0).empty());
 }
 
+TEST_CASE("a dead connection at a cut-off node does not outlast the device's next one", "[retained]") {
+    MqttWorld world(GENERATE(1U, 2U, 3U, 4U), 3);
+    ScriptedClient other(world, clean_connect("other"), 2);
+    other.publish("other", "", kQos1, true);
+    world.pass(3'000);
+    world.site.isolate(2, 30'000'000);
+    mq::Connect connect = clean_connect("d");
+    connect.will = mq::Will{"state", as_bytes("offline"), kQos1, true};
+    {
+        ScriptedClient device(world, connect, 2);
+        device.socket->send(mq::Publish{"state", as_bytes("old"), kQos0, true});
+        world.pass(3'000);
+    }
+    ScriptedClient again(world, connect, 0);
+    again.publish("state", "new", kQos1, true);
+    world.pass(60'000);
+    for (const std::size_t node : {0U, 2U}) CHECK(retained_at(world, node) == Texts{"new"});
+}
+
 }  // namespace sedge::sim

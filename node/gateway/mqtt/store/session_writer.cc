@@ -37,11 +37,12 @@ void SessionLease::write_soon() {
 
 // A session is stored as connected for as long as its node may have unstored publishes of it. Only a claim that has met
 // such a state need raise the floors. The latest of those stands in for the ones whose sessions have ended since.
+// A silent node may have a provisional session, of which the log knows nothing.
 void SessionLease::follow_former_holders() {
     SessionTable& table = writer_.table_;
     const auto is_connected = [](const SessionRow& row) { return row.header().kind == SessionHeader::Kind::connected; };
-    needs_ = std::ranges::any_of(table.rows(id_), is_connected) ? table.tail().confirmed_position()
-                                                                : table.takeover_position();
+    const bool may_have_rival = std::ranges::any_of(table.rows(id_), is_connected) || writer_.mesh_.has_silent_writer();
+    needs_ = may_have_rival ? table.tail().confirmed_position() : table.takeover_position();
     writer_.context_.seal_position = std::max(writer_.context_.seal_position, needs_);
 }
 
@@ -74,12 +75,21 @@ const SessionLease* SessionWriter::find(std::string_view id) const {
     return found == leases_.end() ? nullptr : found->second;
 }
 
+// A cut-off node stands at the same position as the others until they write. Its claim must lose against the client's
+// later one there, so a tie goes to a node that is in touch, and then to the claim that was made later.
+std::uint64_t SessionWriter::next_tie(bool yields) {
+    constexpr unsigned kRandomBits = 36, kAgeBits = 24;
+    const std::uint64_t random = context_.random_number() % (1ULL << kRandomBits);
+    if (yields) return random;
+    const std::uint64_t rank = table_.tail().in_touch_since_ms() ? 2 : 1;
+    const std::uint64_t age_ms = seen_position_ == table_.tail().position() ? context_.now_ms() - seen_since_ms_ : 0;
+    return (rank << kAgeBits | std::min<std::uint64_t>(age_ms / kTickMs, (1U << kAgeBits) - 1)) << kRandomBits | random;
+}
+
 std::shared_ptr<SessionLease> SessionWriter::acquire(LeaseHolder& holder, std::string id, std::string user,
                                                      bool yields) {
     assert(find(id) == nullptr);
-    constexpr std::uint64_t kPrecedence = 1ULL << 48;
-    const SessionBallot ballot{table_.tail().position(),
-                               context_.random_number() % kPrecedence + (yields ? 0 : kPrecedence)};
+    const SessionBallot ballot{table_.tail().position(), next_tie(yields)};
     auto lease = std::make_shared<SessionLease>(*this, holder, std::move(id), std::move(user), ballot);
     leases_.emplace(lease->id(), lease.get());
     sources_.on_lease(lease->id(), ballot);
@@ -136,6 +146,8 @@ void SessionWriter::fence(SessionLease& lease) {
 // --- Rounds ---
 
 void SessionWriter::poll() {
+    const std::uint64_t position = table_.tail().position();
+    if (std::exchange(seen_position_, position) != position) seen_since_ms_ = context_.now_ms();
     if (round_) advance_round();
     if (!deferred_.empty()) enlist_deferred();
     if (!round_ && !listed_.empty() && table_.need()) start_round();

@@ -63,6 +63,7 @@ class SessionWriter {
     void fence(SessionLease& lease);
     void redirect_staged(SessionLease& lease);
     void enlist_deferred();
+    std::uint64_t next_tie(bool yields);
     void start_round();
     void send_plain(Buffer batch);
     void on_produced(const Reply& reply);
@@ -98,6 +99,7 @@ class SessionWriter {
     RequestChannel::Call call_;
     Retry retry_;
     Retry message_retry_;
+    std::uint64_t seen_position_ = 0, seen_since_ms_ = 0;  // of the sessions' log
     std::uint64_t failures_ = 0;
     std::uint64_t waiting_since_ms_ = kNeverMs, last_wait_ms_ = 0;
     bool is_disk_full_ = false;
