@@ -265,4 +265,19 @@ TEST_CASE("a dead connection at a cut-off node does not outlast the device's nex
     for (const std::size_t node : {0U, 2U}) CHECK(retained_at(world, node) == Texts{"new"});
 }
 
+TEST_CASE("a subscription from an outage gets what other nodes have retained meanwhile", "[retained]") {
+    MqttWorld world(1, 3);
+    ScriptedClient panel(world, clean_connect("p"), 0), device(world, clean_connect("d"), 2);
+    panel.publish("same", "0", kQos1, true);
+    panel.publish("set", "1", kQos1, true);
+    REQUIRE(retained_at(world, 2) == Texts{"0", "1"});
+    world.site.isolate(2, 40'000'000);
+    world.pass(10'000);
+    device.subscribe({"#", kQos0});
+    REQUIRE(device.take(2) == Texts{"0", "1"});
+    panel.publish("set", "2", kQos1, true);
+    world.pass(50'000);
+    CHECK(device.take(1) == Texts{"2"});
+}
+
 }  // namespace sedge::sim

@@ -76,6 +76,7 @@ bool SessionDelivery::offer(const MqttMessage& message, const RecordPlace& place
     if (!core_.rights->allows(Operation::read, place.feed->name(), message.record.key)) return true;
     if (!window_.has_capacity(terms->qos)) return false;
     has_changed_ = window_.send(message, *terms, {0, place}) || has_changed_;
+    subscriptions_.on_sent(message);
     return true;
 }
 
@@ -88,6 +89,7 @@ void SessionDelivery::offer_relayed(const MqttMessage& message, std::string_view
         return;
     if (window_.has_capacity(QoS::at_most_once)) {
         window_.send(message, *terms, {});
+        subscriptions_.on_sent(message);
     } else if (!message.topic.starts_with("$SYS/")) {
         core_.context().report_gap("a subscriber misses a message of QoS 0 of '" + std::string(excerpt(message.topic)) +
                                    "', because it reads too slowly during an outage");
@@ -216,12 +218,13 @@ bool SessionDelivery::send_retained(const SubscriptionSet::Scan& scan, std::size
     while (const auto message = core_.services.retained.next(filter, from, steps, scan.cut->horizon())) {
         const DeliveryTerms terms = terms_of_one(subscription, *message, true);
         const bool is_own = subscription.no_local && message->no_local_id == core_.client_id();
-        if (!is_own && may_read_retained(*message)) {
+        if (!is_own && may_read_retained(*message) && !subscriptions_.has_sent(scan, *message)) {
             if (!window_.has_capacity(terms.qos) || window_.retained_name_bytes() > kMaxRetainedNameBytesInFlight) {
                 subscriptions_.advance_scan(std::string(message->topic));
                 return false;
             }
             window_.send(*message, terms, {});
+            subscriptions_.on_sent(*message);
             has_changed_ = true;
         }
         from.assign(message->topic).push_back('\0');

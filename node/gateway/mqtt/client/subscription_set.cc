@@ -272,6 +272,7 @@ void SubscriptionSet::on_unsubscribe(const Unsubscribe& unsubscribe) {
         }
         if (core_.is_persistent() || is_shared(text)) core_.store_before_sending();
         if (early_scans_) early_scans_->remove(found->first);
+        if (outage_scans_) outage_scans_->remove(found->first);
         remove(found);
         unsuback.reasons.push_back(Reason::success);
     }
@@ -329,10 +330,28 @@ void SubscriptionSet::remove_scan(const Subscriptions::value_type& subscription)
     scan_index_.erase(found);
 }
 
+void SubscriptionSet::scan_after_outage() {
+    SessionServices& services = core_.services;
+    if (!scans_.empty()) return;
+    if (!outage_scans_->has_filters()) return outage_scans_.reset();
+    if (!services.retained.tail().in_touch_since_ms()) return core_.task.wait();
+    const std::set<std::string> filters = outage_scans_->take_filters();
+    std::vector<TopicFeed*> feeds;
+    for (const std::string& filter : filters) services.feeds.add_feeds_of(filter, feeds);
+    const auto cut = std::make_shared<RetainedCut>(services.context, services.retained, services.retained_logs,
+                                                   std::move(feeds), std::vector<TopicOffsets>());
+    for (const std::string& filter : filters) {
+        Subscriptions::value_type& subscription = *subscriptions_.find(filter);
+        subscription.second.retained_from.emplace();
+        add_scan({&subscription, cut, false, true});
+    }
+}
+
 // Scans without a cut share one. During an outage it takes the messages that the node has.
 SubscriptionSet::Scan* SubscriptionSet::next_scan() {
     SessionServices& services = core_.services;
     if (early_scans_) early_scans_->poll(core_.task);
+    if (outage_scans_ && reader()->is_fitted()) scan_after_outage();
     if (scans_.empty()) return nullptr;
     if (scans_.front().cut) return &scans_.front();
     if (!services.retained.need() && services.retained.is_down()) {
@@ -347,7 +366,12 @@ SubscriptionSet::Scan* SubscriptionSet::next_scan() {
     if (!core_.is_persistent() && services.retained.need() &&
         (!reader()->is_fitted() || !services.retained.tail().in_touch_since_ms()))
         cut->give_up();
-    for (auto each = scans_.begin(); each != scans_.end() && !each->cut; ++each) each->cut = cut;
+    for (auto each = scans_.begin(); each != scans_.end() && !each->cut; ++each) {
+        each->cut = cut;
+        if (core_.is_persistent() || reader()->is_fitted()) continue;
+        if (!outage_scans_) outage_scans_ = std::make_unique<OutageScans>();
+        outage_scans_->add(each->subscription->first);
+    }
     return &scans_.front();
 }
 

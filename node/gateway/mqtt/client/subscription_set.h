@@ -18,6 +18,7 @@
 #include "node/gateway/mqtt/client/send_window.h"
 #include "node/gateway/mqtt/client/subscription_start.h"
 #include "node/gateway/mqtt/retained/early_scans.h"
+#include "node/gateway/mqtt/retained/outage_scans.h"
 
 namespace sedge::gateway::mqtt {
 
@@ -28,7 +29,7 @@ class SubscriptionSet {
     struct Scan {
         Subscriptions::value_type* subscription = nullptr;
         std::shared_ptr<RetainedCut> cut{};  // nullptr if it was not made at SUBSCRIBE
-        bool is_new = false;
+        bool is_new = false, follows_outage = false;
     };
 
     // It holds what is stored, and reads nothing until resume().
@@ -66,6 +67,12 @@ class SubscriptionSet {
     bool must_wait_at(const MqttMessage& message, const RecordPlace& place) const {
         return early_scans_ && message.retain && early_scans_->must_wait_at(place);
     }
+    void on_sent(const MqttMessage& message) {
+        if (outage_scans_ && message.retain) outage_scans_->on_sent(message);
+    }
+    bool has_sent(const Scan& scan, const MqttMessage& message) const {
+        return scan.follows_outage && outage_scans_->has_sent(message);
+    }
     bool has_scans() const { return !scans_.empty(); }
     // Notes how far next_scan() has come. Nothing ends it.
     void advance_scan(std::optional<std::string> from);
@@ -91,6 +98,7 @@ class SubscriptionSet {
     Subscriptions::iterator remove(Subscriptions::iterator subscription);
     void count(const Subscriptions::value_type& subscription, bool is_added);
     void add_scan(Scan scan);
+    void scan_after_outage();
     void remove_scan(const Subscriptions::value_type& subscription);
     bool is_before_cut(const std::string& text, const RecordPlace& place) const;
 
@@ -107,6 +115,7 @@ class SubscriptionSet {
     std::list<Scan> scans_;  // in the order of their cuts
     ScanIndex scan_index_;
     std::unique_ptr<EarlyScans> early_scans_;
+    std::unique_ptr<OutageScans> outage_scans_;
     std::set<std::string, std::less<>> changed_;  // filters, since the last store_into()
     std::size_t bytes_ = 0;
     std::uint32_t no_locals_ = 0;
