@@ -63,6 +63,11 @@ TEST_CASE("a message expires after its time, whatever the wall clocks do", "[age
         ScriptedClient(world, clean_connect("p")).publish("t/a", std::to_string(expiry_s), kQos1, false, properties);
     }
     set_clocks(after_ms);
+    if (GENERATE(false, true) && nodes > 1) {
+        world.end(nodes - 1, true);
+        world.site.start(nodes - 1);
+        world.pass(7'000);
+    }
     CHECK(ScriptedClient(world, lasting_connect("d"), nodes - 1).take(1) == Texts{"60"});
 }
 

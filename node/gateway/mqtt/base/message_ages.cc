@@ -70,6 +70,8 @@ void MessageAges::on_reading(std::string_view text) {
     if (stamp->incarnation == context_.incarnation()) {
         is_reading_due_ = false;
         next_reading_ms_ = context_.now_ms() + kReadingEveryMs;
+    } else if (!readings_.contains(stamp->incarnation)) {
+        is_reading_due_ = true;  // one of the two has just started, and cannot tell how old the stored readings are
     }
     if (readings_.size() >= kMaxReadings)
         readings_.erase(
