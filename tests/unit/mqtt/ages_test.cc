@@ -143,4 +143,19 @@ TEST_CASE("a revocation drops the delayed wills of earlier logins only", "[ages]
     CHECK(wills.front().key == "w/later");
 }
 
+TEST_CASE("a will gets through although each write outlasts a transaction's usual time", "[ages]") {
+    MqttWorld world(1, 1);
+    mq::Connect connect = clean_connect("d");
+    connect.will = mq::Will{"state", as_bytes("offline"), kQos1};
+    {
+        ScriptedClient device(world, connect);
+        device.publish("state", "online");
+        world.around.response_delay_us = [](std::size_t, const RequestBody& body) -> std::uint64_t {
+            return std::holds_alternative<ProduceManyRequest>(body) ? 7'000'000 : 0;
+        };
+    }
+    world.pass(60'000);
+    CHECK(world.read_all("mqtt").back().value == "offline");
+}
+
 }  // namespace sedge::sim

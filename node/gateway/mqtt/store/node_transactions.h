@@ -32,13 +32,16 @@ class NodeTransactions {
 
     void on_init(const Reply& reply);
     void on_end(const Reply& reply);
+    void fit_timeout(Outcome outcome);
 
     EngineContext& context_;
     const std::string id_;
     RequestChannel::Call call_;
     Retry retry_;
     Step step_ = Step::unused;
-    std::uint64_t nonce_ = 0;
+    std::uint64_t nonce_ = 0, begun_ms_ = 0;
+    std::uint32_t timeout_ms_;
+    bool wants_commit_ = false;
     TransactionResponse producer_;
     std::vector<NamedPartition> partitions_;
     std::optional<Outcome> outcome_;
