@@ -37,6 +37,7 @@ struct MqttParts {
         services.writer.poll();
         services.context.is_storing_down = services.queues.is_any_down();
         if (services.relay.has_notes() && !services.queues.holds_relayed()) services.relay.review_notes();
+        services.retained.tail().poll();  // the keeper waits for its syncs
         services.retained_logs.poll();
         services.keeper.poll();
         services.sweep.poll();

@@ -280,4 +280,14 @@ TEST_CASE("a subscription from an outage gets what other nodes have retained mea
     CHECK(device.take(1) == Texts{"2"});
 }
 
+TEST_CASE("the keeper writes one batch of copies right after the other", "[retained]") {
+    MqttWorld world(1, 1);
+    ScriptedClient(world, clean_connect("d")).publish("first", "", kQos1, true);
+    world.pass(5'000);
+    for (int number = 0; number < 12; ++number)
+        retain_natively(world, "mqtt", "t/" + std::to_string(number), std::string(200'000, 'x'));
+    world.pass(1'000);
+    CHECK(world.read_all(kMqttRetainedTopic).size() == 13);
+}
+
 }  // namespace sedge::sim
