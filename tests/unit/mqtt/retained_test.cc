@@ -263,6 +263,7 @@ TEST_CASE("a dead connection at a cut-off node does not outlast the device's nex
     again.publish("state", "new", kQos1, true);
     world.pass(60'000);
     for (const std::size_t node : {0U, 2U}) CHECK(retained_at(world, node) == Texts{"new"});
+    CHECK(world.host(2)->broker().counters().gaps > 0);
 }
 
 TEST_CASE("a subscription from an outage gets what other nodes have retained meanwhile", "[retained]") {
@@ -288,6 +289,21 @@ TEST_CASE("the keeper writes one batch of copies right after the other", "[retai
         retain_natively(world, "mqtt", "t/" + std::to_string(number), std::string(200'000, 'x'));
     world.pass(1'000);
     CHECK(world.read_all(kMqttRetainedTopic).size() == 13);
+}
+
+TEST_CASE("a node reports the will that a connection during an outage has outdated", "[retained]") {
+    MqttWorld world(1, 3);
+    mq::Connect connect = clean_connect("d");
+    connect.keep_alive_s = 600;
+    connect.will = mq::Will{"state", as_bytes("offline"), kQos1, true};
+    ScriptedClient first(world, connect, 2);
+    first.publish("state", "online", kQos1, true);
+    world.pass(3'000);
+    world.site.isolate(2, 20'000'000);
+    const ScriptedClient second(world, connect, 2);
+    world.pass(40'000);
+    CHECK(retained_at(world, 0) == Texts{"online"});
+    CHECK(world.host(2)->broker().counters().gaps == 1);
 }
 
 }  // namespace sedge::sim

@@ -364,6 +364,13 @@ void ClientSession::note_ousted_nodes() {
 // The will of an earlier connection is dropped, as it would follow this connection's messages.
 void ClientSession::confirm_claim() {
     if (!opening_->claim || opening_->claim->advance() != SessionClaim::Outcome::held) return;
+    if (const std::optional<StoredSession>& former = opening_->claim->inherited();
+        former && !former->terms.will.empty()) {
+        ++core_.context().counters.gaps;
+        core_.wire.report(
+            MqttProblem::unavailable,
+            "the will of the client's last connection is dropped, because it has connected again during an outage");
+    }
     note_ousted_nodes();
     opening_.reset();
     core_.lease->write(SessionLease::Content::state);

@@ -208,8 +208,12 @@ void PartitionQueue::drop_outdated(Entry& entry) {
     };
     if (std::ranges::none_of(entry.batch.runs(), is_outdated)) return;
     entry.mark = 0;
-    rewrite(entry, [&](const RecordView& /*record*/, RecordRun& run) {
+    bool has_reported = false;
+    rewrite(entry, [&](const RecordView& record, RecordRun& run) {
         if (!is_outdated(run)) return true;
+        if (MqttMessage(record).qos == QoS::at_most_once && !std::exchange(has_reported, true))
+            context_.report_gap(
+                "messages of QoS 0 are not stored, because another node has meanwhile taken or ended their session");
         if (!run.source->is_dropped()) {
             context_.environment.on_problem(MqttProblem::unavailable, 0,
                                             "a client's last unacknowledged publishes are left out, because it has "
