@@ -14,6 +14,7 @@
 namespace sedge::mqtt {
 
 inline constexpr std::string_view kRetainHeader = "mqtt.retain";
+inline constexpr std::string_view kExpiryHeader = "mqtt.message_expiry";
 inline constexpr std::string_view kPlaceHeader = "mqtt.place";
 // Of a retained message whose timestamp is not above the version of the one that it replaces: a number that is.
 inline constexpr std::string_view kVersionHeader = "mqtt.version";

@@ -8,6 +8,7 @@
 #include "client/cli/backup/partition_backup.h"
 #include "client/cli/backup/patterns.h"
 #include "client/cli/clocks.h"
+#include "schema/topics/mqtt_topics.h"
 #include "schema/topics/topic_ancestors.h"
 #include "schema/util/quantity.h"
 
@@ -110,6 +111,8 @@ int BackupRun::run(const std::vector<TopicInfo>& topics) {
     std::map<std::string, TopicId> wanted;
     for (const TopicInfo& topic : topics) {
         if (topic.name != kGroupsTopic && matches_any(arguments_.topics, topic.name)) wanted[topic.name] = topic.id;
+        if (topic.name == kMqttRetainedTopic && !wanted.contains(topic.name))
+            report_.note("the retained MQTT messages are left out; --topic " + topic.name + " takes them too");
     }
     // A topic counts as deleted only if a node says so: the list leaves out topics that the user may not see.
     for (const auto& [name, index] : newest_) {

@@ -1,10 +1,12 @@
 #include "client/cli/backup/mqtt_restore.h"
 
 #include <algorithm>
+#include <set>
 
 #include "client/cli/backup/record_files.h"
 #include "client/cli/backup/sessions_restore.h"
 #include "schema/mqtt/packed_record.h"
+#include "schema/mqtt/retained_record.h"
 #include "schema/mqtt/topic_names.h"
 #include "schema/mqtt/topic_tags.h"
 #include "schema/topics/mqtt_topics.h"
@@ -14,6 +16,11 @@ namespace {
 
 constexpr std::size_t kMqttMergeBatchBytes = 256U << 10U;
 constexpr int kMaxMqttMergeRaces = 200;
+
+bool has_expiry(const Buffer& packed) {
+    const RecordView record = mqtt::unpack_record(packed).value_or(RecordView());
+    return std::ranges::count(record.headers, mqtt::kExpiryHeader, &RecordHeader::name) > 0;
+}
 
 std::string mqtt_topic_of(const RecordView& record) { return std::string(as_text(record.key.value_or(ByteView()))); }
 
@@ -37,21 +44,23 @@ Status MqttRestore::restore_state(std::size_t copy, std::uint32_t replicas) {
     if (Status status = create_if_missing(to, replicas); !status.ok()) return status;
     if (to.topic == kMqttSessionsTopic) return restore_sessions(copy, to);
     Messages messages;
-    const Status status = read_retained(copy, messages);
+    const Status status = read_retained(copy, false, messages);
     return status.ok() ? restore_retained(std::move(messages), to) : status;
 }
 
-Status MqttRestore::restore_retained_of(const std::set<std::string_view>& topics, std::uint32_t replicas) {
+Status MqttRestore::restore_retained_of(const std::vector<std::size_t>& copies, std::uint32_t replicas) {
     const PartitionAddress to{std::string(kMqttRetainedTopic), {}};
     Messages messages;
     for (std::size_t copy = 0; copy < manifest_.copies.size(); ++copy) {
         if (manifest_.copies[copy].name != to.topic) continue;
         messages.clear();
-        if (Status status = read_retained(copy, messages); !status.ok()) return status;
+        if (Status status = read_retained(copy, true, messages); !status.ok()) return status;
     }
     std::erase_if(messages, [&](const auto& each) {
         const auto holder = mqtt::stored_in_of(mqtt::unpack_record(each.second).value_or(RecordView()));
-        return !holder || !topics.contains(holder->topic);
+        return !holder || std::ranges::none_of(copies, [&](std::size_t copy) {
+            return mqtt::tag_of(manifest_.copies[copy].id) == holder->tag;
+        });
     });
     const Status status = messages.empty() ? Status{} : create_if_missing(to, replicas);
     return status.ok() ? restore_retained(std::move(messages), to) : status;
@@ -126,9 +135,14 @@ bool MqttRestore::is_newer(const RecordView& present) {
     return holder && place_in(holder->topic) == mqtt::stored_in(holder->topic, holder->tag);
 }
 
-Status MqttRestore::read_retained(std::size_t copy, Messages& messages) const {
+// A tombstone without headers says that the message has expired, or has ended with its topic.
+Status MqttRestore::read_retained(std::size_t copy, bool with_ended, Messages& messages) const {
     return read(copy, [&](const RecordView& record) {
         const std::string name = mqtt_topic_of(record);
+        const auto last = messages.find(name);
+        if (with_ended && !record.value && record.headers.empty() && last != messages.end() &&
+            !has_expiry(last->second))
+            return;
         messages.erase(name);
         if (record.value && mqtt::is_topic_name(name)) messages.emplace(name, mqtt::pack_record(record));
     });

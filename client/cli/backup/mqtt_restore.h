@@ -3,7 +3,7 @@
 #pragma once
 
 #include <cstddef>
-#include <set>
+#include <vector>
 
 #include "client/cli/backup/directory.h"
 #include "client/cli/backup/mesh_calls.h"
@@ -21,13 +21,13 @@ class MqttRestore {
     // Requires is_mqtt_state(), and that the topics of the messages are restored. `replicas` is for a missing topic.
     Status restore_state(std::size_t copy, std::uint32_t replicas);
     // For a restore of some topics: the retained messages whose records they have.
-    Status restore_retained_of(const std::set<std::string_view>& topics, std::uint32_t replicas);
+    Status restore_retained_of(const std::vector<std::size_t>& copies, std::uint32_t replicas);
 
   private:
     using Messages = std::map<std::string, Buffer, std::less<>>;
 
     Status create_if_missing(const PartitionAddress& to, std::uint32_t replicas);
-    Status read_retained(std::size_t copy, Messages& messages) const;
+    Status read_retained(std::size_t copy, bool with_ended, Messages& messages) const;
     Status read(std::size_t copy, const std::function<void(const RecordView&)>& on_record) const;
     Status append(const PartitionAddress& to, BatchBuilder& batch, std::optional<Offset> at);
     Status restore_sessions(std::size_t copy, const PartitionAddress& to);

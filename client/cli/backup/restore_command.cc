@@ -236,13 +236,13 @@ void RestoreRun::restore_mqtt(bool with_rules) {
 
 // A user who may restore the topics need not be allowed this.
 void RestoreRun::restore_retained_of_topics() {
-    std::set<std::string_view> topics;
+    std::vector<std::size_t> copies;
     std::uint32_t replicas = 1;
     for (const TopicPlan& topic : plan_.topics) {
-        topics.insert(manifest_.copies[topic.copy].name);
+        copies.push_back(topic.copy);
         replicas = std::max(replicas, topic.replicas);
     }
-    const Status status = MqttRestore(directory_, manifest_, admin_, mesh_).restore_retained_of(topics, replicas);
+    const Status status = MqttRestore(directory_, manifest_, admin_, mesh_).restore_retained_of(copies, replicas);
     if (!status.ok()) report_.note("the topics' retained MQTT messages are not restored: " + status.message);
 }
 

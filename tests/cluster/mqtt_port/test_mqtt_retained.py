@@ -188,3 +188,16 @@ def test_a_message_below_a_dollar_can_be_cleared_after_its_rule(new_node):
     sedge.run("mqtt", "rule", "remove", "$x/#")
     assert sedge.json("mqtt", "retained", "clear", "$x/#")["cleared"] == ["$x/1"]
     assert listed(sedge, "$x/#") == {}
+
+
+def test_a_backup_keeps_the_retained_messages_of_a_deleted_topic(new_node, tmp_path):
+    sedge = Sedge(with_mqtt(new_node()).start())
+    retain(sedge, "a", "1")
+    done = sedge.run("backup", tmp_path / "part", "--topic", "mqtt")
+    assert b"retained MQTT messages are left out" in done.stdout + done.stderr
+    sedge.run("backup", tmp_path / "backup")
+    sedge.run("topic", "delete", "mqtt")
+    wait_until(lambda: len(sedge.lines("--json", "consume", "__mqtt_retained", "-e")) > 1, "the message has ended")
+    sedge.run("backup", tmp_path / "backup")
+    sedge.run("restore", tmp_path / "backup", "--topic", "mqtt")
+    assert listed(sedge) == {"a": "1"}

@@ -30,7 +30,6 @@ inline constexpr std::string_view kNumberHeader = "mqtt.number";
 // Of a retained message that a link has brought; see ChunkRecord::origin.
 inline constexpr std::string_view kCopiedHeader = "mqtt.copied";
 
-inline constexpr std::string_view kExpiryHeader = "mqtt.message_expiry";
 // Of a message with an expiry: its timestamp, and the clocks of its node; see MessageAges.
 inline constexpr std::string_view kSinceHeader = "mqtt.since";
 
