@@ -63,7 +63,10 @@ Result<std::string> MqttMessages::topic_for(const std::string& name, bool retain
     if (found.exists) return found.topic;
     Status status = call(CreateTopicRequest{found.topic, 1, found.replicas, {{"max_batch_bytes", "4MB"}}}).status;
     if (status.ok() || status.code == ErrorCode::topic_exists) return found.topic;
-    status.message = "the topic '" + found.topic + "' must be created first: " + status.message;
+    status.message =
+        "the topic '" + found.topic + "' must be created first" +
+        (status.code == ErrorCode::not_authorized ? "; an admin can run `sedge topic create " + found.topic + "`"
+                                                  : ": " + status.message);
     return status;
 }
 
@@ -134,7 +137,9 @@ int mqtt_publish(const Context& context, const MqttArguments& arguments) {
         return refuse_usage("the MQTT topic " + quoted + " is invalid: " + std::string(*problem));
     const Context timed = with_given_timeout(context);
     MqttMessages messages(timed);
-    const Result<std::string> topic = messages.topic_for(name, arguments.retain);
+    const bool needs_rule = name.starts_with('$') && !arguments.value.empty();  // clearing needs none
+    Result<std::string> topic = messages.topic_for(name, arguments.retain && !needs_rule);
+    if (topic.ok() && needs_rule) topic = messages.topic_for(name, arguments.retain);
     if (!topic.ok()) return report_failure(context, "publish to " + quoted, topic.status());
     if (arguments.retain) (void)messages.list(name);  // a user that may only write goes on without
     const Delivery stored = messages.send(*topic, name, arguments.value, arguments.retain).get();
@@ -157,7 +162,7 @@ int mqtt_retained_list(const Context& context, const MqttArguments& arguments) {
         return report_failure(context, "list the retained messages", status);
     if (context.json)
         return print(mqtt_retained_json(messages.listing(), SIZE_MAX, JsonStyle::indented)) ? kDone : kLeftUndone;
-    Table table({"MQTT TOPIC", "TOPIC", "VALUE"});
+    Table table({"MQTT TOPIC", "RULE'S TOPIC", "VALUE"});
     for (const auto& [name, each] : messages.listing().messages())
         table.row({name, each.topic, std::string(as_text(each.value))});
     return print(table.text(context.display)) ? kDone : kLeftUndone;

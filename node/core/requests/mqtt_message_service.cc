@@ -18,12 +18,16 @@ namespace {
 constexpr std::uint32_t kRetainedPageBytes = 256U << 10;
 constexpr std::size_t kMaxRetainedReadings = 64;
 
+// The label is the checksum of the rules in the node's file.
+bool has_port_without_file_rules(const Member& member) { return label_of(member, kMqttLabel) == "0"; }
+
 }  // namespace
 
 MqttMessageService::MqttMessageService(const CoreContext& context, Responder& responder, const Cluster& cluster,
                                        Authorizer& authorizer, const MqttRules& rules, Forwarder& forwarder,
                                        const RequestRouter& router, FetchService& fetch)
-    : lifecycle_(context.lifecycle),
+    : has_file_rules_(!context.options.mqtt_file_rules.empty()),
+      lifecycle_(context.lifecycle),
       catalogue_(context.catalogue),
       responder_(responder),
       cluster_(cluster),
@@ -47,6 +51,9 @@ Result<FindMqttTopicResponse> MqttMessageService::find_topic(const ConnectionId&
     const std::string_view name = request.mqtt_topic;
     if (const auto problem = mqtt::topic_name_problem(name))
         return Status{ErrorCode::bad_request, "the MQTT topic is invalid: " + std::string(*problem)};
+    if (!has_file_rules_ && rules_.has_port() && std::ranges::none_of(cluster_.members(), has_port_without_file_rules))
+        return Status{ErrorCode::invalid_config,
+                      "this node does not know the MQTT rules in the other nodes' files; use a node with an MQTT port"};
     const std::vector<MqttRule> rules = rules_.all();
     // A retained message must be clearable after its rule is gone.
     const bool may_be_left = request.retain && !mqtt::matches("$SYS/#", name);

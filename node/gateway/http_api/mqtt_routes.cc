@@ -230,10 +230,7 @@ void produce_retained(ApiCall& call, const std::string& topic, std::string_view 
     });
 }
 
-template <bool kClears>
-void set_retained(ApiCall& call) {
-    const std::string_view name = call.arguments().required_text("mqtt_topic");
-    const std::string_view value = kClears ? std::string_view("") : call.request().body;
+void store_retained(ApiCall& call, std::string_view name, std::string_view value) {
     call.ask<FindMqttTopicResponse>(FindMqttTopicRequest{name, true}, [&call, name,
                                                                        value](const FindMqttTopicResponse& found) {
         if (found.exists) return produce_retained(call, found.topic, name, value);
@@ -243,6 +240,17 @@ void set_retained(ApiCall& call) {
                       status.ok() || status.code == ErrorCode::topic_exists ? produce_retained(call, topic, name, value)
                                                                             : call.fail(status);
                   });
+    });
+}
+
+// Below '$', only clearing needs no rule.
+template <bool kClears>
+void set_retained(ApiCall& call) {
+    const std::string_view name = call.arguments().required_text("mqtt_topic");
+    const std::string_view value = kClears ? std::string_view("") : call.request().body;
+    if (value.empty() || !name.starts_with('$')) return store_retained(call, name, value);
+    call.ask<FindMqttTopicResponse>(FindMqttTopicRequest{name}, [&call, name, value](const FindMqttTopicResponse&) {
+        store_retained(call, name, value);
     });
 }
 

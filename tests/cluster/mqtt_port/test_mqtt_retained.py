@@ -187,6 +187,7 @@ def test_a_message_below_a_dollar_can_be_cleared_after_its_rule(new_node):
     retain(sedge, "$x/1", "v")
     sedge.run("mqtt", "rule", "remove", "$x/#")
     assert sedge.json("mqtt", "retained", "clear", "$x/#")["cleared"] == ["$x/1"]
+    assert b"no rule" in retain(sedge, "$x/1", "v", ok=False).stderr
     assert listed(sedge, "$x/#") == {}
 
 
@@ -201,3 +202,13 @@ def test_a_backup_keeps_the_retained_messages_of_a_deleted_topic(new_node, tmp_p
     sedge.run("backup", tmp_path / "backup")
     sedge.run("restore", tmp_path / "backup", "--topic", "mqtt")
     assert listed(sedge) == {"a": "1"}
+
+
+def test_a_node_that_lacks_the_rules_of_the_files_publishes_nothing(new_node, tmp_path):
+    (tmp_path / "rules.toml").write_text('[[mqtt_rule]]\nfilter = "f/#"\ntopic = "f"\n')
+    mesh = Mesh(new_node, 2)
+    with_port, plain = mesh.nodes
+    with_mqtt(with_port, "--config", str(tmp_path / "rules.toml"))
+    mesh.start()
+    assert Sedge(with_port).json("mqtt", "publish", "f/valve", "open")["topic"] == "f"
+    assert b"with an MQTT port" in Sedge(plain).run("mqtt", "publish", "f/valve", "open", ok=False).stderr
