@@ -76,105 +76,104 @@ void RequestDispatcher::serve_list_offsets(Now now, const ConnectionId& from, st
 // A fetch that the client's allowance does not cover waits in FetchService.
 void RequestDispatcher::serve(Now now, const ConnectionId& from, const Request& request, InboundMessage& message) {
     const std::uint64_t id = request.correlation_id;
-    std::visit(
-        Overloaded{
-            [&](const ProduceRequest&) { to_.produce.on_produce(now, from, request, message); },
-            [&](const FetchRequest& body) { to_.fetch.on_fetch(now, from, id, body); },
-            [&](const ProduceManyRequest&) { to_.produce_many.on_request(now, from, request, message); },
-            [&](const FetchManyRequest& body) { to_.fetch_many.on_request(now, from, id, body); },
-            [&](const ListOffsetsRequest& body) { serve_list_offsets(now, from, id, body); },
-            [&](const GetKeyRequest& body) {
-                if (admit_other(from, id)) to_.get_key.on_request(now, from, id, body);
-            },
-            [&](const HelloRequest&) {
-                if (admit_other(from, id)) to_.metadata.on_hello(from, id);
-            },
-            [&](const MetadataRequest& body) {
-                if (admit_other(from, id)) to_.metadata.on_metadata(from, id, body);
-            },
-            [&](const DescribeTopicRequest& body) {
-                if (admit_other(from, id)) to_.metadata.on_describe_topic(now, from, id, body);
-            },
-            [&](const ClusterInfoRequest&) {
-                if (admit_other(from, id)) to_.metadata.on_cluster_info(from, id);
-            },
-            [&](const ClusterHealthRequest&) {
-                if (admit_other(from, id)) to_.health.on_cluster_health(now, from, id);
-            },
-            [&](const OneOf<GroupHeartbeatRequest, CommitOffsetsRequest, ListGroupsRequest, DescribeGroupRequest,
-                            DeleteGroupRequest, JoinGroupRequest, SyncGroupRequest, ClassicHeartbeatRequest,
-                            LeaveGroupRequest, DeleteOffsetsRequest, InitTransactionsRequest, AddToTransactionRequest,
-                            EndTransactionRequest, ListTransactionsRequest, AbortTransactionRequest> auto&) {
-                if (admit_other(from, id)) to_.groups.on_request(now, from, request);
-            },
-            [&](const CreateTopicRequest& body) {
-                if (admit_admin(from, id)) to_.topics.on_create(now, from, id, body);
-            },
-            [&](const AlterTopicRequest& body) {
-                if (admit_admin(from, id)) to_.topics.on_alter(now, from, id, body);
-            },
-            [&](const DeleteTopicRequest& body) {
-                if (admit_admin(from, id)) to_.topics.on_delete(now, from, id, body);
-            },
-            [&](const RecoverTopicRequest& body) {
-                if (admit_admin(from, id)) to_.recovery.on_recover_topic(now, from, id, body);
-            },
-            [&](const OneOf<MovePartitionRequest, CancelMovesRequest, ListMovesRequest> auto& body) {
-                if (admit_admin(from, id)) to_.moves.on_request(now, from, id, body);
-            },
-            [&](const OneOf<RebalanceRequest, DrainNodeRequest, RemoveNodeRequest> auto& body) {
-                if (admit_admin(from, id)) to_.balancer.requests().on_request(now, from, id, body);
-            },
-            [&](const ForceQuorumRequest& body) {
-                if (admit_admin(from, id)) to_.quorum.on_force_quorum(now, from, id, body);
-            },
-            [&](const PurgeRequest& body) {
-                if (admit_admin(from, id)) to_.purges.on_purge(now, from, id, body);
-            },
-            [&](const SkipOffsetsRequest& body) {
-                if (admit_admin(from, id)) to_.produce.on_skip_offsets(now, from, id, body);
-            },
-            [&](const DiagnosticsRequest&) {
-                if (admit_admin(from, id)) to_.diagnostics.on_request(now, from, request, message);
-            },
-            [&](const OneOf<ListUsersRequest, ListRevocationsRequest> auto& body) {
-                if (admit_other(from, id)) to_.users.on_list(now, from, id, body);
-            },
-            [&](const OneOf<AddUserRequest, AlterUserRequest, RemoveUserRequest, AddPermissionRequest,
-                            RemovePermissionRequest, RevokeUserRequest> auto& body) {
-                if (admit_admin(from, id)) to_.users.on_edit(now, from, id, user_edit_of(body));
-            },
-            [&](const CompactRequest& body) {
-                if (admit_admin(from, id)) to_.compactions.on_compact(now, from, id, body);
-            },
-            [&](const OriginCursorsRequest& body) {
-                if (admit_other(from, id)) respond_or_reject(responder_, from, id, to_.produce.origin_cursors(body));
-            },
-            [&](const OriginHistoryRequest& body) {
-                if (admit_other(from, id))
-                    respond_or_reject(responder_, from, id, to_.produce.origin_history(from.stamp, body));
-            },
-            [&](const OneOf<AddMqttRuleRequest, RemoveMqttRuleRequest> auto& body) {
-                if (admit_admin(from, id)) to_.mqtt_rules.on_request(now, from, id, body);
-            },
-            [&](const OneOf<FindMqttTopicRequest, ReadMqttRetainedRequest> auto& body) {
-                if (admit_other(from, id)) to_.mqtt_messages.on_request(now, from, id, body);
-            },
-            [&](const ListMqttRulesRequest& body) {
-                if (admit_other(from, id)) to_.mqtt_rules.on_request(now, from, id, body);
-            },
-            [&](const OneOf<CreateLinkRequest, AlterLinkRequest, DeleteLinkRequest> auto& body) {
-                if (admit_admin(from, id)) to_.links.edits().on_request(now, from, id, body);
-            },
-            [&](const OneOf<CreateInvitationRequest, DeleteInvitationRequest, ListInvitationsRequest,
-                            EnrolRequest> auto& body) {
-                if (admit_admin(from, id)) to_.invitations.on_request(now, from, id, body);
-            },
-            [&](const ListLinksRequest& body) {
-                if (admit_other(from, id)) to_.links.survey().on_list(now, from, id, body);
-            },
+    const Overloaded handlers{
+        [&](const ProduceRequest&) { to_.produce.on_produce(now, from, request, message); },
+        [&](const FetchRequest& body) { to_.fetch.on_fetch(now, from, id, body); },
+        [&](const ProduceManyRequest&) { to_.produce_many.on_request(now, from, request, message); },
+        [&](const FetchManyRequest& body) { to_.fetch_many.on_request(now, from, id, body); },
+        [&](const ListOffsetsRequest& body) { serve_list_offsets(now, from, id, body); },
+        [&](const GetKeyRequest& body) {
+            if (admit_other(from, id)) to_.get_key.on_request(now, from, id, body);
         },
-        request.body);
+        [&](const HelloRequest&) {
+            if (admit_other(from, id)) to_.metadata.on_hello(from, id);
+        },
+        [&](const MetadataRequest& body) {
+            if (admit_other(from, id)) to_.metadata.on_metadata(from, id, body);
+        },
+        [&](const DescribeTopicRequest& body) {
+            if (admit_other(from, id)) to_.metadata.on_describe_topic(now, from, id, body);
+        },
+        [&](const ClusterInfoRequest&) {
+            if (admit_other(from, id)) to_.metadata.on_cluster_info(from, id);
+        },
+        [&](const ClusterHealthRequest&) {
+            if (admit_other(from, id)) to_.health.on_cluster_health(now, from, id);
+        },
+        [&](const OneOf<GroupHeartbeatRequest, CommitOffsetsRequest, ListGroupsRequest, DescribeGroupRequest,
+                        DeleteGroupRequest, JoinGroupRequest, SyncGroupRequest, ClassicHeartbeatRequest,
+                        LeaveGroupRequest, DeleteOffsetsRequest, InitTransactionsRequest, AddToTransactionRequest,
+                        EndTransactionRequest, ListTransactionsRequest, AbortTransactionRequest> auto&) {
+            if (admit_other(from, id)) to_.groups.on_request(now, from, request);
+        },
+        [&](const CreateTopicRequest& body) {
+            if (admit_admin(from, id)) to_.topics.on_create(now, from, id, body);
+        },
+        [&](const AlterTopicRequest& body) {
+            if (admit_admin(from, id)) to_.topics.on_alter(now, from, id, body);
+        },
+        [&](const DeleteTopicRequest& body) {
+            if (admit_admin(from, id)) to_.topics.on_delete(now, from, id, body);
+        },
+        [&](const RecoverTopicRequest& body) {
+            if (admit_admin(from, id)) to_.recovery.on_recover_topic(now, from, id, body);
+        },
+        [&](const OneOf<MovePartitionRequest, CancelMovesRequest, ListMovesRequest> auto& body) {
+            if (admit_admin(from, id)) to_.moves.on_request(now, from, id, body);
+        },
+        [&](const OneOf<RebalanceRequest, DrainNodeRequest, RemoveNodeRequest> auto& body) {
+            if (admit_admin(from, id)) to_.balancer.requests().on_request(now, from, id, body);
+        },
+        [&](const ForceQuorumRequest& body) {
+            if (admit_admin(from, id)) to_.quorum.on_force_quorum(now, from, id, body);
+        },
+        [&](const PurgeRequest& body) {
+            if (admit_admin(from, id)) to_.purges.on_purge(now, from, id, body);
+        },
+        [&](const SkipOffsetsRequest& body) {
+            if (admit_admin(from, id)) to_.produce.on_skip_offsets(now, from, id, body);
+        },
+        [&](const DiagnosticsRequest&) {
+            if (admit_admin(from, id)) to_.diagnostics.on_request(now, from, request, message);
+        },
+        [&](const OneOf<ListUsersRequest, ListRevocationsRequest> auto& body) {
+            if (admit_other(from, id)) to_.users.on_list(now, from, id, body);
+        },
+        [&](const OneOf<AddUserRequest, AlterUserRequest, RemoveUserRequest, AddPermissionRequest,
+                        RemovePermissionRequest, RevokeUserRequest> auto& body) {
+            if (admit_admin(from, id)) to_.users.on_edit(now, from, id, user_edit_of(body));
+        },
+        [&](const CompactRequest& body) {
+            if (admit_admin(from, id)) to_.compactions.on_compact(now, from, id, body);
+        },
+        [&](const OriginCursorsRequest& body) {
+            if (admit_other(from, id)) respond_or_reject(responder_, from, id, to_.produce.origin_cursors(body));
+        },
+        [&](const OriginHistoryRequest& body) {
+            if (admit_other(from, id))
+                respond_or_reject(responder_, from, id, to_.produce.origin_history(from.stamp, body));
+        },
+        [&](const OneOf<AddMqttRuleRequest, RemoveMqttRuleRequest> auto& body) {
+            if (admit_admin(from, id)) to_.mqtt_rules.on_request(now, from, id, body);
+        },
+        [&](const OneOf<FindMqttTopicRequest, ReadMqttRetainedRequest> auto& body) {
+            if (admit_other(from, id)) to_.mqtt_messages.on_request(now, from, id, body);
+        },
+        [&](const ListMqttRulesRequest& body) {
+            if (admit_other(from, id)) to_.mqtt_rules.on_request(now, from, id, body);
+        },
+        [&](const OneOf<CreateLinkRequest, AlterLinkRequest, DeleteLinkRequest> auto& body) {
+            if (admit_admin(from, id)) to_.links.edits().on_request(now, from, id, body);
+        },
+        [&](const OneOf<CreateInvitationRequest, DeleteInvitationRequest, ListInvitationsRequest, EnrolRequest> auto&
+                body) {
+            if (admit_admin(from, id)) to_.invitations.on_request(now, from, id, body);
+        },
+        [&](const ListLinksRequest& body) {
+            if (admit_other(from, id)) to_.links.survey().on_list(now, from, id, body);
+        },
+    };
+    std::visit(handlers, request.body);
 }
 
 bool RequestDispatcher::admit_other(const ConnectionId& from, std::uint64_t correlation_id) {
