@@ -191,7 +191,9 @@ target_link_libraries(sedge-mqtt-sim PRIVATE sedge_mqtt_world Threads::Threads)
 sedge_test(NAME sim.mqtt COMMAND sedge-mqtt-sim --seeds 150 --marks)
 sedge_test(NAME sim.mqtt_determinism COMMAND sedge-mqtt-sim --repeat --seeds 5)
 sedge_test(NAME sim.mqtt_planted_bugs COMMAND sedge-mqtt-sim --prove --seeds 300)
-set_tests_properties(sim.mqtt sim.mqtt_determinism sim.mqtt_planted_bugs PROPERTIES TIMEOUT 1200 LABELS "sim")
+sedge_test(NAME sim.mqtt_lost_delivery COMMAND sedge-mqtt-sim --seed 7100054)
+set_tests_properties(sim.mqtt sim.mqtt_determinism sim.mqtt_planted_bugs sim.mqtt_lost_delivery
+                     PROPERTIES TIMEOUT 1200 LABELS "sim")
 sedge_test(NAME sim.mqtt_small COMMAND sedge-mqtt-sim --seeds 12)
 set_tests_properties(sim.mqtt_small PROPERTIES TIMEOUT 900 LABELS "sim-small")
 

@@ -105,6 +105,9 @@ void TopicFeed::poll() {
     for (Partition& partition : partitions_) {
         release_chunks(partition);
         partition.history.poll();
+        if (partition.load_check && partition.load_check->is_done &&
+            std::exchange(partition.load_check, nullptr)->shared_end <= partition.doubted)
+            partition.lost_from = partition.doubted;
         if (readers_ > 0) poll_live(partition);
         if (!partition.wanted.empty()) poll_load(partition);
     }
@@ -188,6 +191,8 @@ void TopicFeed::release_chunks(Partition& partition) {
         partition.epoch = std::max(partition.epoch, chunk.last_epoch());
         on_live_(*this, partition.index, chunk);
         partition.live_position = chunk.end();
+        if (chunk.end() > partition.lost_from) partition.lost_from = UINT64_MAX;
+        if (chunk.end() > partition.doubted) partition.load_check.reset();
     }
     if (partition.loaded_chunk && may_release(*partition.loaded_chunk)) {
         const RecordChunk& chunk = cache_.add(partition.log, release(partition, std::move(partition.loaded_chunk)));
@@ -307,6 +312,11 @@ void TopicFeed::on_loaded(Partition& partition, std::uint64_t from, const Reply&
         const bool is_gone = chunk.ok() ? !topic_.is_replicated() && response->end.value <= from
                                         : chunk.status().code == ErrorCode::offset_out_of_range;
         if (is_gone) partition.lost_from = from;
+        // A replaced leader may answer with nothing too, so the log's end must be proven.
+        if (!is_gone && chunk.ok() && !partition.load_check) {
+            partition.doubted = from;
+            partition.load_check = partition.history.check(from + 1, UINT32_MAX, 0);
+        }
         wake_wanted(partition, from, from + 1);  // they ask again if they still need it
         return on_failure(partition.load_retry,
                           chunk.ok() ? Status{ErrorCode::not_leader, "its leader is catching up"} : chunk.status());

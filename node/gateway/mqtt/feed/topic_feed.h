@@ -102,6 +102,8 @@ class TopicFeed {
         ChunkCache::LogNumber log;
         std::uint64_t live_position = 0;
         std::uint64_t lost_from = UINT64_MAX;
+        std::uint64_t doubted = 0;  // a load of this offset found nothing
+        std::shared_ptr<const HistoryCheck> load_check{};
         std::uint32_t epoch = 0;
         std::uint32_t next_epoch = 0;                 // that has caused live_check
         std::uint32_t wanted_end = 0, found_end = 0;  // tickets
