@@ -19,6 +19,7 @@
 #include "node/core/keys/key_settler.h"
 #include "node/core/keys/stray_keys.h"
 #include "node/core/log/compacted/compacted_copies.h"
+#include "node/core/peer/own_requests.h"
 #include "node/core/replication/leader/write_completion.h"
 #include "node/core/startup/checkpointer.h"
 #include "node/core/startup/journal_replay.h"
@@ -40,6 +41,10 @@ struct Broker::Parts {
         responder.connect(PartOf::get_key, get_key);
         responder.connect(PartOf::tombstone_check, tombstones);
         responder.connect(PartOf::mqtt_retained, mqtt_messages);
+        responder.connect(PartOf::own_request, own_requests);
+        own_requests.connect([this](Now now, const ConnectionId& from, InboundMessage& message) {
+            requests.on_request(now, from, message);
+        });
         writes.connect(appender, checkpointer, completion);
         appender.connect(replicas);
         reads.connect(copies);
@@ -86,6 +91,7 @@ struct Broker::Parts {
     Cluster cluster{options, lifecycle};
     PeerSender peers{options, cluster, effects.peer_sends};
     Responder responder{options, lifecycle, peers, effects.sends};
+    OwnRequests own_requests;
     DiskReads reads{effects.reads};
     WriteQueue writes{options, responder, effects.writes, effects.releases};
     Gossiper gossiper{lifecycle, cluster, peers};
@@ -233,7 +239,7 @@ struct Broker::Parts {
         &balancer,     &links,          &health,        &integrity,   &monitor,     &limits,        &fetch,
         &fetch_many,   &retention,      &purges,        &compactor,   &compactions, &reclaimer,     &mqtt_rules,
         &key_indexes,  &key_conditions, &key_lookups,   &key_settler, &link_cycles, &voter_lookups, &get_key,
-        &tombstones,   &invitations,    &stray_keys};
+        &tombstones,   &invitations,    &stray_keys,    &own_requests};
 };
 
 }  // namespace sedge::node

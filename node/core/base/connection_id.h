@@ -36,7 +36,15 @@ struct Origin {
 };
 
 // The requests that the core splits into one request for each partition.
-enum class PartOf : std::uint8_t { nothing, produce_many, fetch_many, get_key, tombstone_check, mqtt_retained };
+enum class PartOf : std::uint8_t {
+    nothing,
+    produce_many,
+    fetch_many,
+    get_key,
+    tombstone_check,
+    mqtt_retained,
+    own_request
+};
 
 // Two ids are equal only if all their fields but the stamp are: a port must report a response as taken with the id
 // that the response was sent to.
