@@ -1,13 +1,13 @@
 // SEDGE_API_LEVEL names the release that a program was written for. Every installed header includes this one.
 //
 // A field that is appended to a struct breaks its structured bindings. Such a struct therefore unpacks as a tuple of
-// the fields that it had in release 0.1 at level 1, and in release 0.2 at level 2, which is the default. The structs
+// the fields that it had in release 0.N at level N. The default is level 2. The structs
 // themselves are the same at every level, so one library serves all levels, and the newer fields keep their names.
 #pragma once
 
-#if defined(SEDGE_API_LEVEL) && (SEDGE_API_LEVEL < 1 || SEDGE_API_LEVEL > 3)
-#error "SEDGE_API_LEVEL is 1, 2 or 3, for programs written for release 0.1, 0.2 or 0.3"
-#elif !defined(SEDGE_API_LEVEL) || SEDGE_API_LEVEL < 3
+#if defined(SEDGE_API_LEVEL) && (SEDGE_API_LEVEL < 1 || SEDGE_API_LEVEL > 4)
+#error "SEDGE_API_LEVEL is 1 to 4, for programs written for release 0.1 to 0.4"
+#elif !defined(SEDGE_API_LEVEL) || SEDGE_API_LEVEL < 4
 
 #include <cstddef>
 #include <tuple>
@@ -70,7 +70,7 @@ SEDGE_RELEASED_FIELDS(ProducerOptions, s.acks, s.linger_ms, s.batch_bytes, s.cod
 SEDGE_RELEASED_FIELDS(ProducerStats, s.accepted, s.acknowledged, s.failed, s.batches_sent, s.batches_retried,
                       s.buffered_bytes);
 SEDGE_RELEASED_FIELDS(RecordHeader, s.name, s.value);
-#else
+#elif !defined(SEDGE_API_LEVEL) || SEDGE_API_LEVEL == 2
 SEDGE_RELEASED_FIELDS(ConsumerOptions, s.fetch_bytes, s.max_wait_ms, s.buffer_bytes, s.labels, s.follows_new_log,
                       s.isolation);
 SEDGE_RELEASED_FIELDS(FetchRequest, s.topic, s.partition, s.offset, s.max_bytes, s.max_wait_ms, s.plain, s.any_replica,
@@ -82,6 +82,7 @@ SEDGE_RELEASED_FIELDS(ProduceRequest, s.topic, s.partition, s.acks, s.merge_answ
 #endif
 
 // Release 0.1 did not have these.
+#if !defined(SEDGE_API_LEVEL) || SEDGE_API_LEVEL < 3
 SEDGE_RELEASED_FIELDS(AddPermissionRequest, s.user, s.operation, s.resource, s.pattern);
 SEDGE_RELEASED_FIELDS(CreateLinkRequest, s.link, s.secret_key, s.replace);
 SEDGE_RELEASED_FIELDS(FetchManyRequest, s.partitions, s.max_bytes, s.max_wait_ms, s.isolation, s.any_replica,
@@ -94,6 +95,17 @@ SEDGE_RELEASED_FIELDS(ListUsersRequest, s.user, s.after, s.with_passwords);
 SEDGE_RELEASED_FIELDS(NewLink, s.definition, s.remote_keys, s.replace);
 SEDGE_RELEASED_FIELDS(Permission, s.operation, s.resource, s.pattern);
 SEDGE_RELEASED_FIELDS(RemovePermissionRequest, s.user, s.operation, s.resource, s.pattern);
+#else
+SEDGE_RELEASED_FIELDS(LinkStatus, s.id, s.state, s.stall, s.remote_mesh, s.last_contact_ms, s.lag_records, s.lag_bytes,
+                      s.rate, s.catch_up_ms, s.copied_records, s.copied_bytes, s.gaps, s.topics, s.delivery,
+                      s.dead_letters);
+#endif
+
+// These have grown only after release 0.3.
+SEDGE_RELEASED_FIELDS(CreateInvitationRequest, s.name, s.public_key, s.uses, s.lifetime_ms, s.permissions);
+SEDGE_RELEASED_FIELDS(CursorHistory, s.mesh_id, s.topic_id, s.partition, s.cursor, s.gap_ms, s.past, s.is_whole);
+SEDGE_RELEASED_FIELDS(InvitationInfo, s.name, s.public_key, s.uses, s.used, s.expires_ms, s.permissions);
+SEDGE_RELEASED_FIELDS(ListUsersResponse, s.users, s.more);
 
 #undef SEDGE_RELEASED_FIELDS
 
