@@ -221,6 +221,7 @@ struct RemoveUserResponse {};
 struct ListUsersResponse {
     std::vector<UserInfo> users;
     bool more = false;  // further users follow: ask again with `after` set to the last name
+    bool needs_release_0_3 = false;  // an older backup would drop some of their rights, so it must not read this
 };
 
 struct ErrorResponse {

@@ -200,6 +200,11 @@ ListUsersResponse UserService::page_for(const ListUsersRequest& request) const {
         page.users.push_back(listed_user(next->first, next->second, request));
     }
     page.more = next != users_.all().end();
+    const auto is_newer = [](const UserInfo& user) {
+        return user.name == kEveryUser || !std::ranges::all_of(user.permissions, &std::string::empty, &Permission::key);
+    };
+    page.needs_release_0_3 =
+        request.with_passwords && (!users_.revocations().empty() || std::ranges::any_of(page.users, is_newer));
     return page;
 }
 
