@@ -26,6 +26,7 @@ struct InvitationInfo {
     std::uint32_t used = 0;
     std::uint64_t expires_ms = 0;           // by the hub's wall clock
     std::vector<Permission> permissions{};  // with kUserPlaceholder for the new user's name
+    Buffer claims{};                        // for a backup: which sites have enrolled, in the mesh's own encoding
     bool operator==(const InvitationInfo&) const = default;
 };
 
@@ -36,6 +37,7 @@ struct CreateInvitationRequest {
     std::uint32_t uses = 1;
     std::uint64_t lifetime_ms = 0;
     std::vector<Permission> permissions{};
+    Buffer claims{};  // for a restore: these sites cannot enrol again
 };
 
 // "delete_invitation". The users that it has made stay.

@@ -19,13 +19,17 @@ inline constexpr auto kFields<InvitationInfo> = Table{required("name", &Invitati
                                                       required("uses", &InvitationInfo::uses),
                                                       required("used", &InvitationInfo::used),
                                                       required("expires_ms", &InvitationInfo::expires_ms),
-                                                      required("permissions", &InvitationInfo::permissions)};
+                                                      required("permissions", &InvitationInfo::permissions),
+                                                      optional("claims", &InvitationInfo::claims)};
 
 template <>
-inline constexpr auto kFields<CreateInvitationRequest> = Table{
-    required("name", &CreateInvitationRequest::name), required("public_key", &CreateInvitationRequest::public_key),
-    required("uses", &CreateInvitationRequest::uses), required("lifetime_ms", &CreateInvitationRequest::lifetime_ms),
-    required("permissions", &CreateInvitationRequest::permissions)};
+inline constexpr auto kFields<CreateInvitationRequest> =
+    Table{required("name", &CreateInvitationRequest::name),
+          required("public_key", &CreateInvitationRequest::public_key),
+          required("uses", &CreateInvitationRequest::uses),
+          required("lifetime_ms", &CreateInvitationRequest::lifetime_ms),
+          required("permissions", &CreateInvitationRequest::permissions),
+          optional("claims", &CreateInvitationRequest::claims)};
 
 template <>
 inline constexpr auto kFields<DeleteInvitationRequest> = Table{required("name", &DeleteInvitationRequest::name)};

@@ -144,17 +144,18 @@ void BackupRun::mark_deleted(const std::string& name) {
 }
 
 void BackupRun::read_users() {
-    auto users = mesh_.users_with_passwords();
+    // In this order, a site that enrols meanwhile is not taken for a removed one.
+    auto invited = mesh_.invitations();
+    auto users = invited.ok() ? mesh_.users_with_passwords() : invited.status();
     auto revocations = users.ok() ? mesh_.revocations() : users.status();
-    auto invited = revocations.ok() ? mesh_.invitations() : revocations.status();
-    if (invited.ok()) {
+    if (revocations.ok()) {
         manifest_.invitations = std::move(invited).value().invitations;
         manifest_.users = std::move(users).value();
         manifest_.revocations = std::move(revocations).value();
-    } else if (invited.status().code == ErrorCode::not_authorized) {
+    } else if (revocations.status().code == ErrorCode::not_authorized) {
         report_.problem("the users are not backed up, because that needs the admin's key; --no-users leaves them out");
     } else {
-        report_.problem("the users are not backed up", invited.status());
+        report_.problem("the users are not backed up", revocations.status());
     }
 }
 

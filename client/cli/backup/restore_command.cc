@@ -200,8 +200,9 @@ void RestoreRun::restore_invitations() {
     if (!there.ok()) return report_.problem("the invitations are not restored", there.status());
     for (const InvitationInfo& each : manifest_.invitations) {
         if (each.used >= each.uses || each.expires_ms <= there->now_ms) continue;
-        const CreateInvitationRequest request{each.name, each.public_key, each.uses - each.used,
-                                              each.expires_ms - there->now_ms, each.permissions};
+        const CreateInvitationRequest request{
+            each.name,        each.public_key, each.uses - each.used, each.expires_ms - there->now_ms,
+            each.permissions, each.claims};
         const Status status = mesh_.call({}, request).status;
         const std::string text = "the invitation '" + each.name + "' is not restored";
         // The mesh has no keys, or another invitation of this name.
@@ -209,6 +210,9 @@ void RestoreRun::restore_invitations() {
             report_.note(text + ": " + status.message);
         } else if (!status.ok()) {
             report_.problem(text, status);
+        } else if (each.used != 0 && each.claims.empty()) {
+            report_.note("the backup does not say who has used the invitation '" + each.name +
+                         "', so a removed site can enrol again; `sedge invite delete` prevents that");
         }
     }
 }

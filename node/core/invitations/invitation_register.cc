@@ -56,7 +56,9 @@ bool read_invitation(MsgpackReader& reader, StoredInvitation& out) {
 Status check_invitation_limits(InvitationList list) {
     std::uint64_t uses = 0;
     for (StoredInvitation& each : list) {
-        uses += each.info.uses;
+        // A restored invitation has claims beyond its uses.
+        uses += each.info.uses + std::max<std::uint64_t>(each.settled.size() + each.open.size(), each.info.used) -
+                each.info.used;
         each.open.clear();
         each.settled.clear();
     }
@@ -103,6 +105,22 @@ std::optional<InvitationList> decode_invitations(ByteView bytes) {
     if (!std::ranges::all_of(list, [&](StoredInvitation& each) { return read_invitation(reader, each); }))
         return std::nullopt;
     return list;
+}
+
+Buffer export_claims(const StoredInvitation& invitation) {
+    Buffer bytes;
+    if (invitation.settled.empty()) return bytes;
+    MsgpackWriter writer(bytes);
+    writer.uint(invitation.salt.low);
+    writer.uint(invitation.salt.high);
+    codec::write_value(writer, invitation.settled);
+    return bytes;
+}
+
+bool import_claims(ByteView bytes, StoredInvitation& invitation) {
+    MsgpackReader reader(bytes);
+    return bytes.empty() || (reader.read_uint(invitation.salt.low) && reader.read_uint(invitation.salt.high) &&
+                             codec::read_value(reader, invitation.settled));
 }
 
 Status add_invitation(InvitationList& list, const StoredInvitation& added, std::uint64_t wall_ms) {

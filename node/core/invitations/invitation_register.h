@@ -40,6 +40,11 @@ Buffer encode_invitations(const InvitationList& list);
 // No bytes at all are no invitations. nullopt if they are malformed.
 std::optional<InvitationList> decode_invitations(ByteView bytes);
 
+// The salt and the settled claims, as a backup holds them. Empty if no claim is settled.
+Buffer export_claims(const StoredInvitation& invitation);
+// False if the bytes are malformed.
+bool import_claims(ByteView bytes, StoredInvitation& invitation);
+
 // Each changes the list only if it succeeds. Expired invitations give way to a new one that needs their capacity.
 Status add_invitation(InvitationList& list, const StoredInvitation& added, std::uint64_t wall_ms);
 // Returns the claim's revision, which is `revision` unless the name had a claim.

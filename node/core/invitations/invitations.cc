@@ -133,7 +133,10 @@ void Invitations::settle_claims(Now now) {
 
 InvitationsResponse Invitations::listing(Now now, bool changed) const {
     InvitationsResponse response{{}, changed, now.wall_ms};
-    for (const StoredInvitation& each : list_) response.invitations.push_back(each.info);
+    InvitationList settled = list_;
+    for (const auto& [user, known] : known_claims_) settle_claim(settled, user, known.key);
+    for (const StoredInvitation& each : settled)
+        response.invitations.emplace_back(each.info).claims = export_claims(each);
     return response;
 }
 
@@ -162,10 +165,13 @@ void Invitations::on_request(Now now, const ConnectionId& from, std::uint64_t co
                              const CreateInvitationRequest& request) {
     if (Status status = check_creation(now, request); !status.ok())
         return responder_.reject(from, correlation_id, std::move(status));
-    const StoredInvitation added{{std::string(request.name), std::string(request.public_key), request.uses, 0,
-                                  now.wall_ms + request.lifetime_ms, request.permissions},
-                                 random_.next() | 1U,
-                                 {random_.next(), random_.next()}};
+    StoredInvitation added{{std::string(request.name), std::string(request.public_key), request.uses, 0,
+                            now.wall_ms + request.lifetime_ms, request.permissions},
+                           random_.next() | 1U,
+                           {random_.next(), random_.next()}};
+    if (!import_claims(request.claims, added))
+        return responder_.reject(from, correlation_id,
+                                 {ErrorCode::bad_request, "the invitation's claims are malformed"});
     change(now, from, correlation_id, "invitation_created", added.info.name,
            [added, now](InvitationList& list) { return add_invitation(list, added, now.wall_ms); });
 }
