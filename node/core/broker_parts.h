@@ -198,7 +198,8 @@ struct Broker::Parts {
 
     // --- Links to other meshes ---
     Links links{context, responder, writes, cluster, voters, users, peers, forwarder, sent};
-    Invitations invitations{context, responder, writes, cluster, voters, users, user_service};
+    Invitations invitations{context, responder, writes,       cluster,
+                            voters,  users,     user_service, {mqtt_rules, links.directory(), own_requests}};
 
     // --- Health ---
     Monitor monitor{context, peers, cluster, members, appender, directory, group_log, integrity, events};

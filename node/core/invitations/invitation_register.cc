@@ -160,8 +160,8 @@ Result<std::uint64_t> claim_invitation(InvitationList& list, std::uint64_t crede
     for (const StoredInvitation& other : list) {
         open += other.open.size();
         for (const OpenClaim& each : other.open) {
-            Status status =
-                check_reach(user, invitation->info.permissions, permissions_for(each.user, other.info.permissions));
+            Status status = check_reach(user, invitation->info.permissions, each.user,
+                                        permissions_for(each.user, other.info.permissions));
             if (!status.ok()) return status;
         }
     }

@@ -6,6 +6,7 @@
 
 #include "node/core/base/errors.h"
 #include "node/core/invitations/permission_templates.h"
+#include "node/core/topics/internal_topics.h"
 #include "schema/z85.h"
 
 namespace sedge::node {
@@ -43,7 +44,8 @@ Status taken_name(const std::string& user, const PublicKey& key, bool is_revoked
 }  // namespace
 
 Invitations::Invitations(const CoreContext& context, Responder& responder, WriteQueue& writes, Cluster& cluster,
-                         const VoterManager& voters, UserDirectory& users, UserService& user_service)
+                         const VoterManager& voters, UserDirectory& users, UserService& user_service,
+                         const Neighbours& neighbours)
     : options_(context.options),
       catalogue_(context.catalogue),
       remarks_(context.remarks),
@@ -52,6 +54,7 @@ Invitations::Invitations(const CoreContext& context, Responder& responder, Write
       cluster_(cluster),
       users_(users),
       user_service_(user_service),
+      neighbours_(neighbours),
       stored_(cluster, kInvitationsKey, encode_invitations({})),
       editor_(responder, cluster, voters, kInvitationsKey, "invitations"),
       random_(context.options.random_seed ^ kInvitationSeed) {}
@@ -198,6 +201,25 @@ void Invitations::change(Now now, const ConnectionId& from, std::uint64_t correl
 
 // --- Enrolment ---
 
+std::vector<Permission> Invitations::templates_for(const ConnectionId& invitee) const {
+    const auto invitation = std::ranges::find(list_, invitee.principal.credential, &StoredInvitation::credential);
+    std::vector<Permission> templates;
+    if (invitation != list_.end()) templates = invitation->info.permissions;
+    if (const auto all = users_.all().find(kEveryUser); all != users_.all().end())
+        templates.insert(templates.end(), all->second.permissions.begin(), all->second.permissions.end());
+    return templates;
+}
+
+Status Invitations::check_name(std::string_view user, const std::vector<Permission>& templates) const {
+    Status status = check_reach(user, templates, users_, catalogue_);
+    if (status.ok())
+        status = check_named(user, templates, named_by(neighbours_.rules.all()), "what an MQTT rule names");
+    for (const StoredLink& each : neighbours_.links.all()) {
+        if (status.ok()) status = check_named(user, templates, named_by(each.definition), "what a link names");
+    }
+    return status;
+}
+
 Result<UserEdit> Invitations::enrolment_of(Now now, const ConnectionId& from, const EnrolRequest& request) const {
     // A superuser passes the Authorizer with every request.
     if (from.principal.kind != Principal::Kind::invitation)
@@ -216,14 +238,39 @@ Result<UserEdit> Invitations::enrolment_of(Now now, const ConnectionId& from, co
     if (const auto user = users_.all().find(request.user); user != users_.all().end())
         return taken_name(edit->user, *key, !user->second.key && users_.revoked_until_ms(edit->user) != 0);
     if (known_claims_.contains(request.user)) return removed_invitee(request.user, *key);
-    if (Status status = check_reach(request.user, invitation->info.permissions, users_, catalogue_); !status.ok())
-        return status;
+    if (Status status = check_name(request.user, templates_for(from)); !status.ok()) return status;
     edit->permissions = permissions_for(request.user, invitation->info.permissions);
     return edit;
 }
 
 void Invitations::on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id,
                              const EnrolRequest& request) {
+    const auto names_group = [](const Permission& each) {
+        return each.resource == ResourceKind::group && each.pattern.find(kUserPlaceholder) != std::string::npos;
+    };
+    if (std::ranges::none_of(templates_for(from), names_group) || catalogue_.find(kGroupsTopic) == nullptr ||
+        !enrolment_of(now, from, request).ok())
+        return enrol(now, from, correlation_id, request);
+    if (!responder_.accounts().begin_wait(from))
+        return responder_.reject(from, correlation_id, {ErrorCode::busy, "too many requests wait; try again"});
+    const auto on_groups = [this, from, correlation_id, user = std::string(request.user),
+                            key = std::string(request.public_key)](Now later, const ResponseBody& response,
+                                                                   const auto& /*batches*/) {
+        responder_.accounts().end_wait(from);
+        const auto* listed = std::get_if<ListGroupsResponse>(&response);
+        if (listed == nullptr)
+            return responder_.reject(from, correlation_id,
+                                     {ErrorCode::busy, "the hub cannot list its groups; try again"});
+        std::vector<Permission> groups;
+        for (const GroupSummary& each : listed->groups) groups.push_back({{}, ResourceKind::group, each.group});
+        const Status status = check_named(user, templates_for(from), groups, "a group that exists already");
+        status.ok() || users_.all().contains(user) ? enrol(later, from, correlation_id, {user, key})
+                                                   : responder_.reject(from, correlation_id, status);
+    };
+    neighbours_.requests.ask(ListGroupsRequest{}, on_groups);
+}
+
+void Invitations::enrol(Now now, const ConnectionId& from, std::uint64_t correlation_id, const EnrolRequest& request) {
     const Result<UserEdit> edit = enrolment_of(now, from, request);
     if (!edit.ok()) return responder_.reject(from, correlation_id, edit.status());
     if (users_.all().contains(edit->user))

@@ -12,13 +12,24 @@
 #include "node/core/cluster/register_editor.h"
 #include "node/core/cluster/stored_register.h"
 #include "node/core/invitations/invitation_register.h"
+#include "node/core/links/link_directory.h"
+#include "node/core/peer/own_requests.h"
+#include "node/core/topics/mqtt_rules.h"
 
 namespace sedge::node {
 
 class Invitations final : public Part {
   public:
+    // The parts that know what else a site's name may reach.
+    struct Neighbours {
+        const MqttRules& rules;
+        const LinkDirectory& links;
+        OwnRequests& requests;
+    };
+
     Invitations(const CoreContext& context, Responder& responder, WriteQueue& writes, Cluster& cluster,
-                const VoterManager& voters, UserDirectory& users, UserService& user_service);
+                const VoterManager& voters, UserDirectory& users, UserService& user_service,
+                const Neighbours& neighbours);
 
     void on_start(const Startup& startup) override { load(startup.now); }
     // Again after a forced quorum.
@@ -44,7 +55,11 @@ class Invitations final : public Part {
 
     void apply(Now now, ByteView value);
     Status check_creation(Now now, const CreateInvitationRequest& request);
+    // With the permissions of every user, since those take the name too.
+    std::vector<Permission> templates_for(const ConnectionId& invitee) const;
+    Status check_name(std::string_view user, const std::vector<Permission>& templates) const;
     Result<UserEdit> enrolment_of(Now now, const ConnectionId& from, const EnrolRequest& request) const;
+    void enrol(Now now, const ConnectionId& from, std::uint64_t correlation_id, const EnrolRequest& request);
     void change(Now now, const ConnectionId& from, std::uint64_t correlation_id, const char* event, std::string name,
                 Edit edit);
     InvitationsResponse listing(Now now, bool changed) const;
@@ -60,6 +75,7 @@ class Invitations final : public Part {
     Cluster& cluster_;
     UserDirectory& users_;
     UserService& user_service_;
+    const Neighbours neighbours_;
     StoredRegister stored_;
     RegisterEditor editor_;
     Random random_;

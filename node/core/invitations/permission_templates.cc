@@ -5,10 +5,15 @@
 
 #include "schema/invitations.h"
 #include "schema/keys/key_permissions.h"
+#include "schema/mqtt/topic_names.h"
+#include "schema/remote/remote_rules.h"
 #include "schema/util/printable.h"
 
 namespace sedge::node {
 namespace {
+
+// No user has this name. What it reaches, every name does.
+constexpr std::string_view kNobody = "\x01";
 
 Permission permission_for(std::string_view user, Permission permission) {
     std::string& pattern = permission.pattern;
@@ -30,7 +35,8 @@ bool reaches(std::string_view user, const Permission& from_template, const Permi
         return !other.pattern.ends_with('*') ||
                !pattern_matches(other.pattern, from_template.pattern.substr(0, name_at));
     const std::string keys = key_filter_for(user, own.key);
-    return keys != own.key && keys == other.key;
+    return keys != own.key && !other.key.empty() && mqtt::overlaps(keys, other.key) &&
+           !mqtt::overlaps(key_filter_for(kNobody, own.key), other.key);
 }
 
 // The message goes to a stranger, so it names neither the user nor the topic.
@@ -64,11 +70,17 @@ std::vector<Permission> permissions_for(std::string_view user, const std::vector
     return permissions;
 }
 
-Status check_reach(std::string_view user, const std::vector<Permission>& templates,
-                   const std::vector<Permission>& of_other) {
+Status check_reach(std::string_view user, const std::vector<Permission>& templates, std::string_view other_user,
+                   std::vector<Permission> of_other) {
+    for (Permission& each : of_other) each.key = key_filter_for(other_user, each.key);
+    return check_named(user, templates, of_other, "those of another user");
+}
+
+Status check_named(std::string_view user, const std::vector<Permission>& templates,
+                   const std::vector<Permission>& named, const char* what) {
     for (const Permission& each : templates) {
-        if (std::ranges::any_of(of_other, [&](const Permission& other) { return reaches(user, each, other); }))
-            return name_reaches(user, "those of another user");
+        if (std::ranges::any_of(named, [&](const Permission& other) { return reaches(user, each, other); }))
+            return name_reaches(user, what);
     }
     return {};
 }
@@ -86,9 +98,39 @@ Status check_reach(std::string_view user, const std::vector<Permission>& templat
             return name_reaches(user, "a topic that exists already");
     }
     for (const auto& [name, other] : users.all()) {
-        if (Status status = check_reach(user, templates, other.permissions); !status.ok()) return status;
+        const std::string_view holder = name == kEveryUser ? kNobody : name;
+        if (Status status = check_reach(user, templates, holder, users.permissions_of(name)); !status.ok())
+            return status;
     }
     return {};
+}
+
+std::vector<Permission> named_by(const std::vector<MqttRule>& rules) {
+    std::vector<Permission> named;
+    for (const MqttRule& each : rules) {
+        named.push_back({{}, ResourceKind::topic, each.topic});
+        named.push_back({{}, ResourceKind::topic, "*", each.filter});
+    }
+    return named;
+}
+
+std::vector<Permission> named_by(const LinkDefinition& link) {
+    std::vector<Permission> named{{{}, ResourceKind::group, "link." + link.name}};
+    std::vector<std::string> topics = link.push;
+    for (const std::string& each : link.pull) {
+        if (remote_kind_of(link) != RemoteKind::mqtt)
+            topics.push_back(link_target_topic(link, each, "*"));
+        else
+            named.push_back(
+                {{}, ResourceKind::topic, "*", (link.push.empty() ? mqtt_prefix_of(link, "+") : "") + each});
+    }
+    if (!link.remote.dead_letter.empty()) topics.push_back(link.remote.dead_letter);
+    for (std::string& topic : topics) {
+        if (const std::size_t star = topic.find('*'); star != std::string::npos) topic.resize(star + 1);
+        named.push_back({{}, ResourceKind::topic, topic});
+        for (const std::string& key : link.keys) named.push_back({{}, ResourceKind::topic, topic, key});
+    }
+    return named;
 }
 
 }  // namespace sedge::node

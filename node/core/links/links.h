@@ -33,6 +33,7 @@ class Links final : public Part, public ProblemSource {
                   assignment_),
           last_ends_(cluster, peers, directory_, assignment_) {}
 
+    const LinkDirectory& directory() const { return directory_; }
     LinkService& edits() { return edits_; }
     LinkSurvey& survey() { return survey_; }
     LinkBoard& board() { return assignment_; }
