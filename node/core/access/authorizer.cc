@@ -181,6 +181,12 @@ bool Authorizer::admit_keys(const ConnectionId& from, const Request& request, In
         status = check_write(from, "produce", *produce, batch);
     } else if (const auto* get = std::get_if<GetKeyRequest>(&request.body)) {
         status = check_key(from, "get_key", Operation::read, get->topic, get->key);
+    } else if (const auto* cursors = std::get_if<OriginCursorsRequest>(&request.body)) {
+        if (!cursors->mesh_id.empty() || permitted_keys(from, Operation::read, cursors->topic).empty()) return true;
+        status = logged(
+            from, "origin_cursors",
+            {ErrorCode::not_authorized, "the cursors of all sources need the permission to read all keys of the topic",
+             ErrorReason::topic_permission});
     } else if (const auto* fetch = std::get_if<FetchRequest>(&request.body)) {
         if (fetch->isolation || permitted_keys(from, Operation::read, fetch->topic).empty()) return true;
         status = logged(from, "fetch",

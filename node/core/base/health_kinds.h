@@ -28,6 +28,7 @@ enum class Witness : std::uint8_t {
 enum class Names : std::uint8_t {
     nothing,        // but nodes and files
     subject_topic,  // the subject is TOPIC or TOPIC/PARTITION
+    sources,        // the same, and the message names what others copy into it
     any_topic,
     transaction,  // a topic and a transactional id
     limit,        // see LimitRow::holder
@@ -111,8 +112,8 @@ inline constexpr std::array kRows{
     // Links
     HealthRow{"link_stalled", Severity::problem, Witness::mesh, Names::any_topic},
     HealthRow{"link_gap", Severity::notice, Witness::mesh, Names::any_topic},
-    HealthRow{"copy_gap", Severity::notice, Witness::node, Names::subject_topic},
-    HealthRow{"copy_cloned", Severity::problem, Witness::node, Names::subject_topic},
+    HealthRow{"copy_gap", Severity::notice, Witness::node, Names::sources},
+    HealthRow{"copy_cloned", Severity::problem, Witness::node, Names::sources},
     HealthRow{"link_may_diverge", Severity::notice, Witness::mesh, Names::any_topic, false, kFeatureLevel3},
     HealthRow{"link_cursor_forgotten", Severity::notice, Witness::mesh, Names::any_topic, false, kFeatureLevel3},
     HealthRow{"link_dead_letters", Severity::notice, Witness::mesh, Names::any_topic, false, kFeatureLevel3},

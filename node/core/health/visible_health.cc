@@ -20,7 +20,8 @@ bool is_hidden_problem(const HealthProblem& problem, const Viewer& viewer) {
     if (viewer.may_see_all(ResourceKind::topic)) return false;
     if (const LimitRow* limit = limit_of(problem)) return limit->names_holder;
     const HealthRow* row = find_health_row(problem.kind);
-    if (row == nullptr || row->names != Names::subject_topic) return row == nullptr || row->names != Names::nothing;
+    if (row == nullptr || (row->names != Names::subject_topic && row->names != Names::sources))
+        return row == nullptr || row->names != Names::nothing;
     return !viewer.may_see(ResourceKind::topic, std::string_view(problem.subject).substr(0, problem.subject.find('/')));
 }
 
@@ -29,6 +30,11 @@ bool has_hidden_message(const HealthProblem& problem, const Viewer& viewer) {
     const HealthRow* row = find_health_row(problem.kind);
     if (row == nullptr) return true;
     if (row->names == Names::transaction) return !viewer.may_see_all(ResourceKind::transaction);
+    if (row->names == Names::sources) {
+        std::vector<Permission> whole = viewer.permissions;
+        std::erase_if(whole, [](const Permission& each) { return !each.key.empty(); });
+        return !any_grants(whole, Operation::read, ResourceKind::topic, problem.subject);
+    }
     if (row->names != Names::limit) return false;
     const LimitRow* limit = limit_of(problem);
     if (limit == nullptr || limit->id == LimitId::user_permissions) return true;
