@@ -46,7 +46,8 @@ struct Broker::Parts {
             requests.on_request(now, from, message);
         });
         writes.connect(appender, checkpointer, completion);
-        appender.connect(replicas);
+        appender.connect(replicas, links.holds());
+        topics.connect(links.holds());
         reads.connect(copies);
         fencing.connect(replicas);
         joins.connect(events);

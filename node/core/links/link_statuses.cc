@@ -127,7 +127,7 @@ std::optional<Offset> LinkStatuses::held_from(const Topic& topic, PartitionIndex
     std::optional<Offset> lowest;
     for (const StoredLink& each : directory_.all()) {
         const LinkDefinition& link = each.definition;
-        if (!link.keep_until_sent || !link_matches(link.push, name)) continue;
+        if (!link.keep_until_sent || !link_matches(link.push, name) || name == link.remote.dead_letter) continue;
         Offset sent = stored_.find(link.id, *topic.partitions[partition.value]);
         if (const auto known = known_.find(link.id); known != known_.end()) {
             const auto reported = known->second.sent.find({topic.description.id, partition});
@@ -136,6 +136,11 @@ std::optional<Offset> LinkStatuses::held_from(const Topic& topic, PartitionIndex
         lowest = std::min(lowest.value_or(sent), sent);
     }
     return lowest;
+}
+
+bool LinkStatuses::takes_dead_letters(std::string_view topic) const {
+    return std::ranges::any_of(directory_.all(),
+                               [topic](const StoredLink& each) { return each.definition.remote.dead_letter == topic; });
 }
 
 }  // namespace sedge::node

@@ -35,6 +35,7 @@ class LinkStatuses final : public LogHolds {
     bool is_stalled_for_long(Now now, const LinkDefinition& link) const;
 
     std::optional<Offset> held_from(const Topic& topic, PartitionIndex partition) const override;
+    bool takes_dead_letters(std::string_view topic) const override;
 
   private:
     struct Known {

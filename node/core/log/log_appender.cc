@@ -77,6 +77,10 @@ Epoch LogAppender::append_epoch(const Partition& partition) const {
     return partition.role == nullptr ? options_.epoch : partition.role->epoch();
 }
 
+RoomFor LogAppender::room_for(const Topic& topic) const {
+    return holds_->takes_dead_letters(topic.description.name) ? RoomFor::compaction : RoomFor::records;
+}
+
 Status LogAppender::append_record(Now now, Topic& topic, Partition& partition, const Coalescer::Record& record,
                                   RoomFor purpose) {
     assert(partition.role == nullptr || partition.role->leads());
@@ -100,7 +104,7 @@ Result<BatchHeader> LogAppender::append_client_batch(Now now, Topic& topic, Part
     const std::uint64_t entry_bytes = SegmentBudget::entry_bytes(bytes.size());
     const auto step = has_only_version_1(bytes) ? std::nullopt : cursor_step_of(*read_batch_header(bytes), bytes);
     const std::uint64_t all_bytes = entry_bytes + cursor_entry_bytes(step);
-    if (Status status = writes_.ensure_capacity(now, all_bytes, RoomFor::records); !status.ok()) return status;
+    if (Status status = writes_.ensure_capacity(now, all_bytes, room_for(topic)); !status.ok()) return status;
     flush(now, partition);
     clock_.mark_before_append(now);
     stamp_batch(bytes, partition.end, clock_.append_time_ms(now), append_epoch(partition));
@@ -132,7 +136,7 @@ Status LogAppender::append_replica_batch(Now now, Topic& topic, Partition& parti
            (holds_start ? start == partition.end : header.base_offset == partition.end));
     assert((partition.last_epoch <= header.epoch || header.is_lost) && header.epoch <= partition.role->epoch());
     // The follower may use the same reserve as the leader did.
-    RoomFor purpose = topic.description.name == kGroupsTopic ? RoomFor::sharing : RoomFor::records;
+    RoomFor purpose = topic.description.name == kGroupsTopic ? RoomFor::sharing : room_for(topic);
     if (header.marker != Marker::none) purpose = RoomFor::upkeep;
     const std::size_t size = header.size_bytes;
     const std::uint64_t entry_bytes = SegmentBudget::entry_bytes(size);

@@ -15,6 +15,7 @@
 #include "node/core/log/coalescer.h"
 #include "node/core/log/origins/origin_index.h"
 #include "node/core/log/recent_cache.h"
+#include "node/core/log/retention/log_holds.h"
 #include "node/core/log/retention/record_clock.h"
 #include "node/core/log/transactions/open_transactions.h"
 
@@ -35,7 +36,10 @@ class LogAppender final : public RecordBuffer {
 
     LogAppender(const CoreContext& context, WriteQueue& writes, RecordClock& clock);
     // Required before the first append.
-    void connect(AppendListener& listener) { listener_ = &listener; }
+    void connect(AppendListener& listener, const LogHolds& holds) {
+        listener_ = &listener;
+        holds_ = &holds;
+    }
 
     // --- Records ---
     // The record gets the offset `partition.end`, in a batch with other records of this loop iteration.
@@ -115,6 +119,7 @@ class LogAppender final : public RecordBuffer {
     const Counters& counters() const { return counters_; }
 
   private:
+    RoomFor room_for(const Topic& topic) const;
     void append_coalesced(Now now, Topic& topic, Partition& partition, Buffer& batch);
     void append_batch(Now now, Topic& topic, Partition& partition, SharedBytes bytes, const BatchHeader& header);
     void store_cursor(Now now, Partition& partition, const BatchHeader& header, ByteView batch);
@@ -127,6 +132,7 @@ class LogAppender final : public RecordBuffer {
     WriteQueue& writes_;
     RecordClock& clock_;
     AppendListener* listener_ = nullptr;
+    const LogHolds* holds_ = nullptr;
     const ProducerLimits producer_limits_;
     std::size_t known_producers_ = 0;
     OpenTransactions open_transactions_;

@@ -132,7 +132,7 @@ void TopicManager::on_create(Now now, const ConnectionId& from, std::uint64_t co
         status = check_checkpoint_share(topic.partitions, topic.config.compacts ? topic.partitions : 0);
     if (status.ok()) status = check_feature_level(topic, topic);
     if (status.ok()) status = check_register_capacity();
-    const RoomFor purpose = is_internal ? RoomFor::sharing : RoomFor::records;
+    const RoomFor purpose = is_internal || holds_->takes_dead_letters(topic.name) ? RoomFor::sharing : RoomFor::records;
     const std::size_t bytes = kMaxDescriptionBytes + (topic.config.ancestors.empty() ? 0 : kMaxAncestorBytes);
     if (status.ok()) status = writes_.ensure_capacity(now, SegmentBudget::entry_bytes(bytes), purpose);
     if (!status.ok()) return responder_.reject(from, correlation_id, std::move(status));

@@ -13,6 +13,7 @@
 #include "node/core/base/part.h"
 #include "node/core/base/random.h"
 #include "node/core/journal/write_queue.h"
+#include "node/core/log/retention/log_holds.h"
 #include "node/core/topics/mqtt_rules.h"
 #include "node/core/topics/topic_change.h"
 #include "node/core/topics/topic_describer.h"
@@ -29,6 +30,8 @@ class TopicManager final : public Part, public ProblemSource {
     TopicManager(const CoreContext& context, Responder& responder, WriteQueue& writes, const Cluster& cluster,
                  const PartitionDirectory& directory, const TopicDescriber& describer, TopicProposer& proposer,
                  const MqttRules& mqtt_rules, LimitListener& limits);
+    // Required before the first request.
+    void connect(const LogHolds& holds) { holds_ = &holds; }
 
     // Only ConnectionId::internal() may create an internal topic.
     void on_create(Now now, const ConnectionId& from, std::uint64_t correlation_id, CreateTopicRequest request);
@@ -85,6 +88,7 @@ class TopicManager final : public Part, public ProblemSource {
     TopicProposer& proposer_;
     const MqttRules& mqtt_rules_;
     LimitListener& limits_;
+    const LogHolds* holds_ = nullptr;
 
     std::vector<NewTopic> new_topics_;
     std::uint64_t next_groups_creation_ms_ = 0;

@@ -18,6 +18,8 @@ class LogHolds {
     // The lowest offset to keep, or nullopt if nothing holds the partition. Offset 0 while this node cannot tell,
     // such as after its start.
     virtual std::optional<Offset> held_from(const Topic& topic, PartitionIndex partition) const = 0;
+    // A hold may end only once this topic has stored a dead letter, so it may use a full disk's reserve.
+    virtual bool takes_dead_letters(std::string_view topic) const = 0;
 };
 
 // Tombstones that compaction must keep although they have had their time.
