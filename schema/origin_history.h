@@ -63,6 +63,7 @@ struct CursorHistory {
     std::uint64_t gap_ms = 0;      // as in OriginInfo
     std::vector<EpochEnd> past{};  // the epochs before the cursor's, oldest first
     bool is_whole = false;         // the cursor has forgotten none of them
+    bool is_partial = false;       // it has passed records that did not arrive, so it only tells where its link stands
     bool operator==(const CursorHistory&) const = default;
 };
 

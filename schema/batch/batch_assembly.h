@@ -23,8 +23,15 @@ struct BatchOrigin {
     // That partition's source_tag() and the epoch of these records there. 0: the first link has not named them.
     std::uint64_t source = 0;
     Epoch epoch{};
+    // If a link has left out other keys: its filters, as joined_filters() gives them. It needs `source`.
+    std::string_view keys{};
     bool operator==(const BatchOrigin&) const = default;
 };
+
+inline constexpr std::size_t kMaxOriginKeysBytes = 512;
+// With a zero byte behind each.
+std::string joined_filters(const std::vector<std::string>& filters);
+std::vector<std::string> split_filters(std::string_view joined);
 
 // What a batch says beside its header and its records. The views point into the batch.
 //
@@ -36,6 +43,7 @@ struct BatchExtension {
     std::vector<std::string_view> via{};
     std::optional<CursorStep> step{};
     std::uint64_t owner = 0;  // a hash of the user who has made the step; the receiver sets it
+    bool is_partial = false;  // the step's cursor passes records that the receiver does not get
 
     // True if the records were stored in this mesh before they came here. A receiver rejects such an echo.
     bool has_been_in(std::string_view mesh_id) const;

@@ -13,7 +13,8 @@
 namespace sedge {
 namespace {
 
-constexpr std::uint32_t kBatchOriginFields = 4, kNamedOriginFields = 6, kOriginCursorFields = 3, kCursorStepFields = 6;
+constexpr std::uint32_t kBatchOriginFields = 4, kNamedOriginFields = 6, kFilteredOriginFields = 8,
+                        kOriginCursorFields = 3, kCursorStepFields = 6;
 
 bool read_extension_u32(MsgpackReader& reader, std::uint32_t& out) {
     std::uint64_t value = 0;
@@ -32,8 +33,15 @@ bool read_batch_origin(MsgpackReader& reader, BatchOrigin& origin) {
     if (MsgpackReader ahead = reader; size >= kNamedOriginFields && ahead.read_uint(origin.source) &&
                                       origin.source != 0 && read_extension_u32(ahead, origin.epoch.value))
         return reader.skip(size - kBatchOriginFields);
+    // The 0 makes release 0.3 take the records for unnamed ones. It would otherwise claim the other keys too.
+    if (MsgpackReader ahead = reader; size >= kFilteredOriginFields && ahead.uint() == 0 &&
+                                      ahead.read_uint(origin.source) && origin.source != 0 &&
+                                      read_extension_u32(ahead, origin.epoch.value) && ahead.read_str(origin.keys) &&
+                                      origin.keys.size() <= kMaxOriginKeysBytes)
+        return reader.skip(size - kBatchOriginFields);
     origin.source = 0;
     origin.epoch = {};
+    origin.keys = {};
     return reader.skip(size - kBatchOriginFields);
 }
 
@@ -70,6 +78,7 @@ bool read_extension_field(MsgpackReader& reader, BatchExtension& extension) {
     if (name == "via") return read_via(reader, extension.via);
     if (name == "step") return read_cursor_step(reader, extension.step.emplace());
     if (name == "owner") extension.owner = MsgpackReader(reader).uint().value_or(0);
+    if (name == "partial") extension.is_partial = MsgpackReader(reader).boolean().value_or(false);
     return reader.skip();
 }
 
@@ -115,6 +124,19 @@ Status check_cursor_step(const CursorStep& step) {
 
 }  // namespace
 
+std::string joined_filters(const std::vector<std::string>& filters) {
+    std::string joined;
+    for (const std::string& each : filters) joined.append(each).push_back('\0');
+    return joined;
+}
+
+std::vector<std::string> split_filters(std::string_view joined) {
+    std::vector<std::string> filters;
+    for (std::size_t end = 0; (end = joined.find('\0')) != std::string_view::npos; joined.remove_prefix(end + 1))
+        filters.emplace_back(joined.substr(0, end));
+    return filters;
+}
+
 bool BatchExtension::has_been_in(std::string_view mesh_id) const {
     return (origin && origin->mesh_id == mesh_id) || (step && step->mesh_id == mesh_id) ||
            std::ranges::find(via, mesh_id) != via.end();
@@ -137,22 +159,26 @@ BatchExtension extension_of_copy(const BatchExtension& stored, Offset stored_bas
 
 Buffer encode_extension(const BatchExtension& extension) {
     Buffer bytes;
-    const auto& [origin, via, step, owner] = extension;
-    const std::uint32_t fields =
-        (origin ? 1U : 0U) + (via.empty() ? 0U : 1U) + (step ? 1U : 0U) + (owner != 0 ? 1U : 0U);
+    const auto& [origin, via, step, owner, is_partial] = extension;
+    const std::uint32_t fields = (is_partial ? 1U : 0U) + (origin ? 1U : 0U) + (via.empty() ? 0U : 1U) +
+                                 (step ? 1U : 0U) + (owner != 0 ? 1U : 0U);
     if (fields == 0) return bytes;
     MsgpackWriter writer(bytes);
     writer.map(fields);
     if (origin) {
         writer.str("origin");
-        writer.array(origin->source == 0 ? kBatchOriginFields : kNamedOriginFields);
+        writer.array(origin->source == 0    ? kBatchOriginFields
+                     : origin->keys.empty() ? kNamedOriginFields
+                                            : kFilteredOriginFields);
         writer.str(origin->mesh_id);
         writer.str(origin->topic);
         writer.uint(origin->partition.value);
         writer.uint(origin->base_offset.value);
         if (origin->source != 0) {
+            if (!origin->keys.empty()) writer.uint(0);
             writer.uint(origin->source);
             writer.uint(origin->epoch.value);
+            if (!origin->keys.empty()) writer.str(origin->keys);
         }
     }
     if (!via.empty()) {
@@ -168,11 +194,15 @@ Buffer encode_extension(const BatchExtension& extension) {
         writer.str("owner");
         writer.uint(owner);
     }
+    if (is_partial) {
+        writer.str("partial");
+        writer.boolean(true);
+    }
     return bytes;
 }
 
 Status check_extension(const BatchExtension& extension) {
-    const auto& [origin, via, step, owner] = extension;
+    const auto& [origin, via, step, owner, is_partial] = extension;
     if (via.size() + 2 > limits::kMaxCopyHops)
         return bad_extension("a record can be copied through at most " + std::to_string(limits::kMaxCopyHops) +
                              " meshes");

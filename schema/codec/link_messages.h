@@ -170,7 +170,7 @@ inline constexpr auto kFields<CursorHistory> =
     Table{required("mesh_id", &CursorHistory::mesh_id),     required("topic_id", &CursorHistory::topic_id),
           required("partition", &CursorHistory::partition), required("cursor", &CursorHistory::cursor),
           optional("gap_ms", &CursorHistory::gap_ms),       optional("past", &CursorHistory::past),
-          optional("whole", &CursorHistory::is_whole)};
+          optional("whole", &CursorHistory::is_whole),      optional("partial", &CursorHistory::is_partial)};
 
 template <>
 inline constexpr auto kFields<OriginHistoryResponse> =

@@ -289,12 +289,13 @@ std::optional<ProducerTable> decode_producers(ByteView bytes) {
     return table;
 }
 
-Buffer encode_inheritance(const Partition& partition, Offset start, bool with_history) {
+Buffer encode_inheritance(const Partition& partition, Offset start, std::uint32_t level) {
     Buffer producers = encode_producers_below(partition.producers, start);
-    const OriginTable origins = partition.origins == nullptr ? OriginTable{} : partition.origins->table_below(start);
+    OriginTable origins = partition.origins == nullptr ? OriginTable{} : partition.origins->table_below(start);
     if (origins.empty()) return producers;
+    if (level < kFeatureLevel4) origins.forget_partial();
     Buffer out;
-    MsgpackWriter(out).bin(origins.encode({}, with_history));
+    MsgpackWriter(out).bin(origins.encode({}, level >= kFeatureLevel3));
     out.insert(out.end(), producers.begin(), producers.end());
     return out;
 }

@@ -19,6 +19,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "node/core/base/feature_level.h"
 #include "node/core/log/catalogue.h"
 #include "schema/bytes.h"
 #include "schema/status.h"
@@ -43,7 +44,7 @@ struct Inheritance {
     std::optional<OriginTable> origins{};
 };
 // Empty if there is nothing to inherit.
-Buffer encode_inheritance(const Partition& partition, Offset start, bool with_history = true);
+Buffer encode_inheritance(const Partition& partition, Offset start, std::uint32_t level = kNewestFeatureLevel);
 std::optional<Inheritance> decode_inheritance(ByteView bytes);
 
 // Fills an empty catalogue. storage_failed if the bytes are no checkpoint; then the catalogue is empty.

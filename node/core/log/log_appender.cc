@@ -54,9 +54,9 @@ std::optional<CursorStep> cursor_step_of(const BatchHeader& header, ByteView bat
 }
 
 std::uint64_t cursor_entry_bytes(const std::optional<CursorStep>& step) {
-    return step
-               ? journal_entry_bytes(OriginTable::stored_bytes(step->mesh_id, step->topic) + OriginTable::kHistoryBytes)
-               : 0;
+    return step ? journal_entry_bytes(OriginTable::stored_bytes(step->mesh_id, step->topic) +
+                                      OriginTable::kHistoryBytes + kMaxOriginKeysBytes)
+                : 0;
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "schema/batch/batch_layout.h"
+#include "schema/keys/record_matcher.h"
 #include "schema/util/little_endian.h"
 
 namespace sedge::node {
@@ -38,6 +39,40 @@ Status check_not_received(const Partition& partition, const ClientBatch& batch, 
         !partition.origins->has_received(range, batch.extension.step.value_or(CursorStep{}), sender.user))
         return {};
     return {ErrorCode::out_of_order_sequence, "the partition has these records from another copy; nothing was stored"};
+}
+
+std::optional<Buffer> without_received_keys(const Partition& partition, ByteView batch, const RequestStamp& sender) {
+    const BatchHeader header = read_batch_header(batch).value();
+    const BatchExtension extension = read_extension(header, batch).value();
+    const CopiedRange range = extension.range_at_origin(header.count);
+    if (range.source == 0 || partition.origins == nullptr || header.has_kafka_records) return std::nullopt;
+    std::vector<std::pair<CopiedRange, KeyMatcher>> received;
+    for (const ReceivedRange& each : partition.origins->received_in_part(range, sender.user)) {
+        const std::vector<std::string> filters = split_filters(each.keys);
+        if (!filters.empty() && check_key_filters(filters).ok()) received.emplace_back(each, KeyMatcher(filters));
+    }
+    if (received.empty()) return std::nullopt;
+
+    BatchBuilder kept(header.codec == Codec::none ? Codec::none : Codec::zstd);
+    std::uint32_t next = 0, records = 0;
+    (void)for_each_record(batch, [&](Offset offset, const RecordView& record) {
+        const auto delta = static_cast<std::uint32_t>(offset - header.base_offset);
+        const auto has_it = [&, at_origin = range.first + delta](const auto& each) {
+            return each.first.first <= at_origin && at_origin < each.first.end && each.second.matches(record.key);
+        };
+        if (std::ranges::any_of(received, has_it)) return true;
+        kept.skip(delta - next);
+        kept.add(record.timestamp_ms, record.key, record.value, record.headers);
+        next = delta + 1;
+        ++records;
+        return true;
+    });
+    if (records == header.records) return std::nullopt;
+    if (records == 0) return emptied_batch(header, encode_extension(extension));
+    kept.skip(header.count - next);
+    const Buffer rest = kept.finish();
+    const BatchHeader sparse = read_batch_header(rest).value();
+    return assemble_batch(sparse, encode_extension(extension), ByteView(rest).subspan(sparse.body_at()));
 }
 
 std::optional<Buffer> with_cursor_owner(const ClientBatch& batch, ByteView bytes, const RequestStamp& sender,

@@ -19,6 +19,8 @@ bool may_be_copy(ByteView batch);
 Status check_cursor_owner(const Partition& partition, const CursorStep& step, const RequestStamp& sender);
 // out_of_order_sequence if the partition has some of the batch's records through another cursor or another mesh.
 Status check_not_received(const Partition& partition, const ClientBatch& batch, const RequestStamp& sender);
+// The batch without the records that a link with a key filter has brought before; nullopt if it has none of them.
+std::optional<Buffer> without_received_keys(const Partition& partition, ByteView batch, const RequestStamp& sender);
 // The batch with the sender as its owner; nullopt if it can be stored as it is. A restore keeps the owners.
 std::optional<Buffer> with_cursor_owner(const ClientBatch& batch, ByteView bytes, const RequestStamp& sender,
                                         bool is_restored);

@@ -217,6 +217,11 @@ Status ProduceService::produce_batch(const Call& call, Topic& topic, InboundMess
     auto amended = amend(call, topic, *batch, bytes);
     if (!amended.ok()) return amended.status();
     std::optional<Buffer>& changed = *amended;
+    if (is_copy && !call.request.at_offset) {
+        if (auto rest =
+                without_received_keys(partition, changed ? ByteView(*changed) : bytes, cursor_user(call.from.stamp)))
+            changed = std::move(rest);
+    }
     if (topic.description.config.stamps_time && !call.request.at_offset && !is_copy)
         return produce_with_time(call, topic, partition, changed ? ByteView(*changed) : bytes);
     if (changed && changed->size() > limits::kMaxBatchBytes) return too_large_for_topic(topic);

@@ -1,6 +1,7 @@
 #include "node/core/log/origins/cursor_past.h"
 
 #include <algorithm>
+#include <tuple>
 
 #include "node/core/base/peer_codec_parts.h"
 #include "schema/codec/field_codec.h"
@@ -13,18 +14,31 @@ void CursorPast::add_epoch(EpochEnd epoch) {
 }
 
 // A link passes on an epoch's records in order, so the offsets between two of its batches held nothing to copy.
-void CursorPast::add_relayed(const CopiedRange& range) {
-    // A range that goes back continues none of the others, and they still hold.
-    const auto is_continued = [&](const CopiedRange& each) {
-        return each.source == range.source && each.epoch == range.epoch && each.first <= range.first;
+void CursorPast::add_relayed(const ReceivedRange& range) {
+    // It continues a range that it touches, or else the nearest one before it, unless that has other keys.
+    const auto nearness = [&range](const ReceivedRange& each) {
+        const bool precedes = each.source == range.source && each.epoch == range.epoch && each.first <= range.first;
+        return std::tuple(precedes, each.end >= range.first && each.keys == range.keys, each.first);
     };
-    CopiedRange joined = range;
-    if (const auto known = std::find_if(relayed_.rbegin(), relayed_.rend(), is_continued); known != relayed_.rend()) {
-        joined = {range.source, range.epoch, known->first, std::max(known->end, range.end)};
-        relayed_.erase(std::prev(known.base()));
+    ReceivedRange joined = range;
+    const auto known = std::ranges::max_element(relayed_, {}, nearness);
+    if (known != relayed_.end() && std::get<0>(nearness(*known)) && known->keys == range.keys) {
+        joined.first = known->first;
+        joined.end = std::max(known->end, range.end);
+        relayed_.erase(known);
     }
-    relayed_.push_back(joined);
+    relayed_.push_back(std::move(joined));
     keep(limits::kMaxPastEpochs, limits::kMaxRelayedRanges);
+}
+
+void CursorPast::drop_filtered() {
+    std::erase_if(relayed_, [](const ReceivedRange& each) { return !each.keys.empty(); });
+}
+
+std::size_t CursorPast::bytes() const {
+    std::size_t sum = epochs_.size() * kEpochBytes;
+    for (const ReceivedRange& each : relayed_) sum += kRangeBytes + 2 * each.keys.size();
+    return sum;
 }
 
 void CursorPast::shrink() { keep(2, 2); }
@@ -43,8 +57,10 @@ Buffer CursorPast::encode() const {
     MsgpackWriter writer(bytes);
     write_uints(writer, {born_.value, is_whole_ ? 1U : 0U, epochs_.size()});
     for (const auto& [epoch, end] : epochs_) write_uints(writer, {epoch.value, end.value});
-    for (const auto& [source, epoch, first, end] : relayed_)
-        write_uints(writer, {source, epoch.value, first.value, end.value});
+    for (const ReceivedRange& each : relayed_) {
+        write_uints(writer, {each.source, each.epoch.value, each.first.value, each.end.value});
+        if (!each.keys.empty()) writer.bin(as_bytes(each.keys));
+    }
     return bytes;
 }
 
@@ -60,8 +76,14 @@ std::optional<CursorPast> CursorPast::decode(ByteView bytes) {
         if (!read(epoch, end)) return std::nullopt;
     }
     while (!reader.at_end()) {
-        auto& [source, epoch, first, end] = past.relayed_.emplace_back();
-        if (!read(source, epoch, first, end) || past.relayed_.size() > limits::kMaxRelayedRanges) return std::nullopt;
+        ReceivedRange& range = past.relayed_.emplace_back();
+        if (!read(range.source, range.epoch, range.first, range.end) ||
+            past.relayed_.size() > limits::kMaxRelayedRanges)
+            return std::nullopt;
+        if (reader.at_end() || reader.peek() != MsgpackReader::Type::bin) continue;
+        const auto keys = reader.bin();
+        if (!keys) return std::nullopt;
+        range.keys = as_text(*keys);
     }
     return past;
 }

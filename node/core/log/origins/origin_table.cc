@@ -15,7 +15,7 @@ namespace {
 using OriginPosition = OriginTable::Position;
 
 constexpr std::uint32_t kOriginNameFields = 4, kOriginPositionFields = 5;
-constexpr std::uint32_t kOwnedPositionFields = 7, kRelayedPositionFields = 11;
+constexpr std::uint32_t kOwnedPositionFields = 7, kRelayedPositionFields = 11, kPartialPositionFields = 13;
 
 std::ptrdiff_t count_positions_below(const std::vector<OriginPosition>& positions, Offset end) {
     return std::ranges::lower_bound(positions, end, {}, &OriginPosition::batch_offset) - positions.begin();
@@ -51,10 +51,15 @@ bool read_origin_position(MsgpackReader& reader, OriginPosition& out) {
         return false;
     if (fields == kOriginPositionFields) return true;
     if (!reader.read_uint(out.owner) || !reader.read_uint(out.moved_ms)) return false;
-    CopiedRange& range = out.relayed;
-    return fields == kOwnedPositionFields || (fields == kRelayedPositionFields && reader.read_uint(range.source) &&
-                                              range.source != 0 && read_origin_u32(reader, range.epoch.value) &&
-                                              reader.read_uint(range.first.value) && reader.read_uint(range.end.value));
+    if (fields == kOwnedPositionFields) return true;
+    ReceivedRange& range = out.relayed;
+    if (!reader.read_uint(range.source) || !read_origin_u32(reader, range.epoch.value) ||
+        !reader.read_uint(range.first.value) || !reader.read_uint(range.end.value))
+        return false;
+    if (fields == kRelayedPositionFields) return range.source != 0;
+    range.keys = as_text(reader.bin().value_or(ByteView()));
+    out.is_partial = reader.boolean().value_or(false);
+    return fields == kPartialPositionFields && !reader.failed() && (out.is_partial || !range.keys.empty());
 }
 
 bool read_origin_positions(MsgpackReader& reader, std::uint32_t count, std::vector<OriginPosition>& positions) {
@@ -68,23 +73,20 @@ bool read_origin_positions(MsgpackReader& reader, std::uint32_t count, std::vect
 }
 
 void write_origin_position(MsgpackWriter& writer, const OriginPosition& position, bool with_history) {
-    const auto& [cursor, batch_offset, gap_ms, owner, moved_ms, range] = position;
+    const auto& [cursor, batch_offset, gap_ms, owner, moved_ms, range, is_partial] = position;
+    const bool has_all = is_partial || !range.keys.empty();
     writer.array(!with_history       ? kOriginPositionFields
+                 : has_all           ? kPartialPositionFields
                  : range.source == 0 ? kOwnedPositionFields
                                      : kRelayedPositionFields);
     write_uints(writer, {cursor.next.value, cursor.last_epoch.value, cursor.missed, batch_offset.value, gap_ms});
     if (!with_history) return;
     write_uints(writer, {owner, moved_ms});
-    if (range.source != 0) write_uints(writer, {range.source, range.epoch.value, range.first.value, range.end.value});
-}
-
-// Another history may take a cursor over, so its age counts from its present epoch.
-CursorPast past_with_epoch(const CursorPast& past, EpochEnd ended, Offset next_batch) {
-    CursorPast longer(next_batch, past.is_whole());
-    for (const EpochEnd& each : past.epochs()) longer.add_epoch(each);
-    for (const CopiedRange& each : past.relayed()) longer.add_relayed(each);
-    longer.add_epoch(ended);
-    return longer;
+    if (has_all || range.source != 0)
+        write_uints(writer, {range.source, range.epoch.value, range.first.value, range.end.value});
+    if (!has_all) return;
+    writer.bin(as_bytes(range.keys));
+    writer.boolean(is_partial);
 }
 
 }  // namespace
@@ -94,7 +96,7 @@ void OriginTable::Origin::settle(Offset to) {
     for (auto each = positions.begin(); each != kept; ++each) {
         const OriginCursor& cursor = each->cursor;
         if (cursor.last_epoch != std::next(each)->cursor.last_epoch)
-            past = past_with_epoch(past, {cursor.last_epoch, cursor.next}, std::next(each)->batch_offset);
+            past.end_epoch({cursor.last_epoch, cursor.next}, std::next(each)->batch_offset);
         if (each->relayed.source != 0) past.add_relayed(each->relayed);
     }
     positions.erase(positions.begin(), kept);
@@ -137,7 +139,9 @@ OriginTable OriginTable::change_by(const BatchExtension& extension, Offset batch
     Position position{step.to, batch_offset, step.to.missed > before.cursor.missed ? time_ms : before.gap_ms,
                       extension.owner != 0 ? extension.owner : before.owner, time_ms};
     const CopiedRange range = extension.range_at_origin(count);
-    if (range.source != 0 && range.source != source_tag(step.topic_id, step.partition)) position.relayed = range;
+    position.is_partial = extension.is_partial || before.is_partial;
+    if (range.source != 0 && (position.is_partial || range.source != source_tag(step.topic_id, step.partition)))
+        position.relayed = {range, std::string(extension.origin.value_or(BatchOrigin{}).keys)};
     OriginTable change;
     Origin& origin =
         change.find_or_add({std::string(step.mesh_id), step.topic_id, step.partition}, std::string(step.topic));
@@ -191,7 +195,7 @@ void OriginTable::shrink_past(const CursorStep& step) {
 // --- Histories ---
 
 bool OriginTable::has_received(const CopiedRange& range, const CursorStep& step, std::uint64_t owner) const {
-    const auto overlaps = [&range](const CopiedRange& each) { return each.overlaps(range); };
+    const auto overlaps = [&range](const ReceivedRange& each) { return each.keys.empty() && each.overlaps(range); };
     return std::ranges::any_of(origins_, [&](const auto& entry) {
         const auto& [mesh_id, topic_id, partition] = entry.first;
         const Origin& origin = entry.second;
@@ -199,15 +203,41 @@ bool OriginTable::has_received(const CopiedRange& range, const CursorStep& step,
         if (std::ranges::any_of(origin.past.relayed(), overlaps) ||
             std::ranges::any_of(origin.positions, overlaps, &Position::relayed))
             return true;
-        if (source_tag(topic_id, partition) != range.source || (topic_id == step.topic_id && mesh_id == step.mesh_id))
+        if (source_tag(topic_id, partition) != range.source || origin.positions.back().is_partial ||
+            (topic_id == step.topic_id && mesh_id == step.mesh_id))
             return false;
-        const auto holds = [&](Epoch epoch, Offset end) { return overlaps({range.source, epoch, {}, end}); };
+        const auto holds = [&](Epoch epoch, Offset end) { return range.overlaps({range.source, epoch, {}, end}); };
         return std::ranges::any_of(origin.past.epochs(),
                                    [&](const EpochEnd& each) { return holds(each.epoch, each.end); }) ||
                std::ranges::any_of(origin.positions, [&](const Position& each) {
                    return holds(each.cursor.last_epoch, each.cursor.next);
                });
     });
+}
+
+std::vector<ReceivedRange> OriginTable::received_in_part(const CopiedRange& range, std::uint64_t owner) const {
+    std::vector<ReceivedRange> found;
+    const auto consider = [&](const ReceivedRange& each) {
+        if (!each.keys.empty() && each.overlaps(range)) found.push_back(each);
+    };
+    for (const auto& [key, origin] : origins_) {
+        if (origin.positions.back().owner != owner && origin.positions.back().owner != 0) continue;
+        std::ranges::for_each(origin.past.relayed(), consider);
+        std::ranges::for_each(origin.positions, consider, &Position::relayed);
+    }
+    return found;
+}
+
+void OriginTable::forget_partial() {
+    for (auto& [key, origin] : origins_) {
+        past_bytes_ -= origin.past.bytes();
+        origin.past.drop_filtered();
+        past_bytes_ += origin.past.bytes();
+        for (Position& each : origin.positions) {
+            each.is_partial = false;
+            if (!each.relayed.keys.empty()) each.relayed = {};
+        }
+    }
 }
 
 std::vector<OriginTable::History> OriginTable::histories_below(
@@ -219,19 +249,19 @@ std::vector<OriginTable::History> OriginTable::histories_below(
         if (!older) continue;
         const Position& position = older->positions.back();
         const CursorPast& past = older->past;
-        histories.push_back(
-            {{mesh_id, topic_id, partition, position.cursor, position.gap_ms, past.epochs(), past.is_whole()},
-             origin.topic,
-             position,
-             past.born()});
+        histories.push_back({{mesh_id, topic_id, partition, position.cursor, position.gap_ms, past.epochs(),
+                              past.is_whole(), position.is_partial},
+                             origin.topic,
+                             position,
+                             past.born()});
     }
     return histories;
 }
 
 std::vector<CopiedRange> OriginTable::relayed_below(Offset end, const std::vector<std::uint64_t>& sources,
                                                     const OwnerFilter& counts) const {
-    const auto is_wanted = [&sources](const CopiedRange& each) {
-        return std::ranges::count(sources, each.source) != 0 && each.source != 0;
+    const auto is_wanted = [&sources](const ReceivedRange& each) {
+        return each.keys.empty() && std::ranges::count(sources, each.source) != 0 && each.source != 0;
     };
     std::vector<CopiedRange> ranges;
     for (const auto& [key, origin] : origins_) {

@@ -4,6 +4,7 @@
 //  - A cursor is the `to` of its origin's newest batch. It outlives that batch, and never expires.
 //  - An origin keeps its earlier positions until the next one is settled, so a truncation can go back to them.
 //    A position that it drops joins its CursorPast.
+//  - A cursor vouches for all records below it, unless it is partial. Then only its ranges tell what has arrived.
 #pragma once
 
 #include <cstddef>
@@ -30,7 +31,8 @@ class OriginTable {
         std::uint64_t gap_ms = 0;
         std::uint64_t owner = 0;  // see BatchExtension; 0: nobody
         std::uint64_t moved_ms = 0;
-        CopiedRange relayed{};  // the batch at its origin, if it has come through another mesh
+        ReceivedRange relayed{};  // the batch at its origin, unless the cursor itself vouches for it
+        bool is_partial = false;  // since this batch or an earlier one; see BatchExtension
         bool operator==(const Position&) const = default;
     };
     // A cursor as some batches have left it.
@@ -65,6 +67,10 @@ class OriginTable {
     // Whether a batch of this owner, committed or not, has brought any of these records before. The step's own cursor
     // counts only with what it has relayed.
     bool has_received(const CopiedRange& range, const CursorStep& step, std::uint64_t owner) const;
+    // The ranges of this owner that have brought some keys of these records.
+    std::vector<ReceivedRange> received_in_part(const CopiedRange& range, std::uint64_t owner) const;
+    // Release 0.3 reads a table only without partial cursors and filtered ranges.
+    void forget_partial();
     // The cursors whose source_tag() `is_wanted`, as the batches below `end` have left them.
     std::vector<History> histories_below(Offset end, const std::function<bool(std::uint64_t)>& is_wanted) const;
     // What those batches have relayed of the sources.
@@ -91,8 +97,9 @@ class OriginTable {
 
     // msgpack [origin...]; origin = [mesh_id, topic, topic_id, partition, past, position...], the oldest position
     // first; past = a bin with a CursorPast; position = [next, last_epoch, missed, batch_offset, gap_ms, owner,
-    // moved_ms], and the four numbers of `relayed` if it has that. `settled`: as for settle(). Release 0.2 reads a
-    // table only without the history: no past, and five numbers for a position.
+    // moved_ms], and the four numbers of `relayed` if it has that. A partial or filtered one has those, its keys and
+    // its flag. `settled`: as for settle(). Release 0.2 reads a table only without the history: no past, and five
+    // numbers for a position.
     Buffer encode(Offset settled = {}, bool with_history = true) const;
     // nullopt if the bytes are no table, or an empty one.
     static std::optional<OriginTable> decode(ByteView bytes);

@@ -113,7 +113,7 @@ Buffer Leader::producers_for(const Partition& partition, const Follow& follow) c
     if (cluster_.feature_level() < kFeatureLevel2 && lowest_feature_level(cluster_.members()) < kFeatureLevel2)
         return {};
     const std::uint32_t level = std::max(cluster_.feature_level(), lowest_feature_level(cluster_.members()));
-    return encode_inheritance(partition, partition.start, level >= kFeatureLevel3);
+    return encode_inheritance(partition, partition.start, level);
 }
 
 void Leader::on_progress(Now now, Partition& partition, NodeId from, const Progress& progress) {
