@@ -28,6 +28,9 @@ struct BatchOrigin {
     bool operator==(const BatchOrigin&) const = default;
 };
 
+// Before the name of a link, it stands for that link's broker where a mesh's id would.
+inline constexpr std::string_view kBrokerIdPrefix = "mqtt-";
+
 inline constexpr std::size_t kMaxOriginKeysBytes = 512;
 // With a zero byte behind each.
 std::string joined_filters(const std::vector<std::string>& filters);
@@ -47,6 +50,10 @@ struct BatchExtension {
 
     // True if the records were stored in this mesh before they came here. A receiver rejects such an echo.
     bool has_been_in(std::string_view mesh_id) const;
+    // True if a link must leave the records out for this receiver. An MQTT broker's id is only the name of a link, so
+    // it
+    // counts only in the mesh that has pulled the records.
+    bool is_echo_for(std::string_view receiver) const;
     // The `count` offsets of the batch at its origin; with the source 0 if that is not named.
     CopiedRange range_at_origin(std::uint32_t count) const;
     bool operator==(const BatchExtension&) const = default;

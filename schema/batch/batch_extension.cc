@@ -142,6 +142,10 @@ bool BatchExtension::has_been_in(std::string_view mesh_id) const {
            std::ranges::find(via, mesh_id) != via.end();
 }
 
+bool BatchExtension::is_echo_for(std::string_view receiver) const {
+    return receiver.starts_with(kBrokerIdPrefix) ? step && step->mesh_id == receiver : has_been_in(receiver);
+}
+
 CopiedRange BatchExtension::range_at_origin(std::uint32_t count) const {
     if (!origin || origin->base_offset.value > UINT64_MAX - count) return {};
     return {origin->source, origin->epoch, origin->base_offset, origin->base_offset + count};

@@ -57,7 +57,7 @@ class PieceGatherer {
     Result<bool> take(const BatchHeader& header, ByteView batch) {
         const auto extension = read_extension(header, batch);
         if (!extension.ok()) return extension.status();
-        const bool is_skipped = !rules_.skipped_mesh.empty() && extension->has_been_in(rules_.skipped_mesh);
+        const bool is_skipped = !rules_.skipped_mesh.empty() && extension->is_echo_for(rules_.skipped_mesh);
         if (is_skipped || header.records == 0) {
             // Holes for skipped records would travel back over a link in the other direction, and multiply.
             is_closed_ = is_closed_ || (!builder_.empty() && (is_skipped || !rules_.spans_holes));

@@ -25,7 +25,7 @@ Status LinkCycles::on_read_for(std::string_view receiver, std::string_view topic
     const bool has_no_echo = for_each_batch(batches, [&](const BatchHeader& header, const SharedBytes& batch) {
         if (header.extension_bytes == 0) return true;
         const auto extension = read_extension(header, batch.view());
-        return !extension.ok() || !extension->origin || !extension->has_been_in(receiver);
+        return !extension.ok() || !extension->origin || !extension->is_echo_for(receiver);
     });
     if (has_no_echo) return {};
     const auto [noticed, is_new] = noticed_.try_emplace(found->description.id);
