@@ -36,6 +36,15 @@ inline constexpr std::size_t kMaxOriginKeysBytes = 512;
 std::string joined_filters(const std::vector<std::string>& filters);
 std::vector<std::string> split_filters(std::string_view joined);
 
+// Where the records of a batch stood in a file that `sedge ship` has read. A restored site ships lines again, and its
+// links tell by this which of them their receivers have.
+struct ShippedLines {
+    CopiedRange bytes{};                // its source names the followed path, and its epoch the file
+    std::uint32_t delimiter_bytes = 0;  // behind each record
+    Offset repeated_to{};               // the topic may have had the lines below this offset before
+    bool operator==(const ShippedLines&) const = default;
+};
+
 // What a batch says beside its header and its records. The views point into the batch.
 //
 // A copied batch has a step, has no producer and is not transactional. It may be sparse, which keeps the offsets at
@@ -47,6 +56,7 @@ struct BatchExtension {
     std::optional<CursorStep> step{};
     std::uint64_t owner = 0;  // a hash of the user who has made the step; the receiver sets it
     bool is_partial = false;  // the step's cursor passes records that the receiver does not get
+    std::optional<ShippedLines> lines{};
 
     // True if the records were stored in this mesh before they came here. A receiver rejects such an echo.
     bool has_been_in(std::string_view mesh_id) const;

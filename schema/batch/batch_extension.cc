@@ -14,7 +14,7 @@ namespace sedge {
 namespace {
 
 constexpr std::uint32_t kBatchOriginFields = 4, kNamedOriginFields = 6, kFilteredOriginFields = 8,
-                        kOriginCursorFields = 3, kCursorStepFields = 6;
+                        kOriginCursorFields = 3, kCursorStepFields = 6, kShippedLinesFields = 6;
 
 bool read_extension_u32(MsgpackReader& reader, std::uint32_t& out) {
     std::uint64_t value = 0;
@@ -71,6 +71,16 @@ bool read_cursor_step(MsgpackReader& reader, CursorStep& step) {
            read_origin_cursor(reader, step.to) && reader.skip(size - kCursorStepFields);
 }
 
+std::optional<ShippedLines> read_shipped_lines(MsgpackReader reader) {
+    ShippedLines lines;
+    auto& [source, generation, first, end] = lines.bytes;
+    const bool is_read = reader.array() >= kShippedLinesFields && reader.read_uint(source) &&
+                         read_extension_u32(reader, generation.value) && reader.read_uint(first.value) &&
+                         reader.read_uint(end.value) && read_extension_u32(reader, lines.delimiter_bytes) &&
+                         reader.read_uint(lines.repeated_to.value);
+    return is_read && source != 0 ? std::optional(lines) : std::nullopt;
+}
+
 bool read_extension_field(MsgpackReader& reader, BatchExtension& extension) {
     std::string_view name;
     if (!reader.read_str(name)) return false;
@@ -78,6 +88,7 @@ bool read_extension_field(MsgpackReader& reader, BatchExtension& extension) {
     if (name == "via") return read_via(reader, extension.via);
     if (name == "step") return read_cursor_step(reader, extension.step.emplace());
     if (name == "owner") extension.owner = MsgpackReader(reader).uint().value_or(0);
+    if (name == "lines") extension.lines = read_shipped_lines(reader);
     if (name == "partial") extension.is_partial = MsgpackReader(reader).boolean().value_or(false);
     return reader.skip();
 }
@@ -163,9 +174,9 @@ BatchExtension extension_of_copy(const BatchExtension& stored, Offset stored_bas
 
 Buffer encode_extension(const BatchExtension& extension) {
     Buffer bytes;
-    const auto& [origin, via, step, owner, is_partial] = extension;
-    const std::uint32_t fields = (is_partial ? 1U : 0U) + (origin ? 1U : 0U) + (via.empty() ? 0U : 1U) +
-                                 (step ? 1U : 0U) + (owner != 0 ? 1U : 0U);
+    const auto& [origin, via, step, owner, is_partial, lines] = extension;
+    const std::uint32_t fields = (lines ? 1U : 0U) + (is_partial ? 1U : 0U) + (origin ? 1U : 0U) +
+                                 (via.empty() ? 0U : 1U) + (step ? 1U : 0U) + (owner != 0 ? 1U : 0U);
     if (fields == 0) return bytes;
     MsgpackWriter writer(bytes);
     writer.map(fields);
@@ -202,11 +213,19 @@ Buffer encode_extension(const BatchExtension& extension) {
         writer.str("partial");
         writer.boolean(true);
     }
+    if (lines) {
+        const auto& [source, generation, first, end] = lines->bytes;
+        writer.str("lines");
+        writer.array(kShippedLinesFields);
+        for (const std::uint64_t each : {source, std::uint64_t{generation.value}, first.value, end.value,
+                                         std::uint64_t{lines->delimiter_bytes}, lines->repeated_to.value})
+            writer.uint(each);
+    }
     return bytes;
 }
 
 Status check_extension(const BatchExtension& extension) {
-    const auto& [origin, via, step, owner, is_partial] = extension;
+    const auto& [origin, via, step, owner, is_partial, lines] = extension;
     if (via.size() + 2 > limits::kMaxCopyHops)
         return bad_extension("a record can be copied through at most " + std::to_string(limits::kMaxCopyHops) +
                              " meshes");

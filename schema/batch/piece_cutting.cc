@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "schema/limits.h"
+#include "schema/topics/shipped_source.h"
 #include "schema/util/to_size.h"
 #include "schema/util/utf8.h"
 
@@ -67,7 +68,11 @@ class PieceGatherer {
         if (builder_.empty()) {
             first_ = header;
             piece_.extension = *extension;
-        } else if (is_closed_ || is_full() || !has_same_origin(header, *extension)) {
+            // The records' lengths give their places in the file only if none is missing.
+            const bool is_shipped_here = extension->step && extension->step->mesh_id.starts_with(kShippedSourcePrefix);
+            if (!is_shipped_here || header.records < header.count) piece_.extension.lines.reset();
+            if (auto& lines = piece_.extension.lines) lines->bytes.end = lines->bytes.first;
+        } else if (is_closed_ || piece_.extension.lines || is_full() || !has_same_origin(header, *extension)) {
             return false;
         }
         return take_records(header, batch);
@@ -80,7 +85,10 @@ class PieceGatherer {
         RecordCursor cursor(header, *body);
         while (cursor.next(record_)) {
             const Offset offset = cursor.offset();
-            if (offset < from_) continue;
+            if (offset < from_) {
+                pass_line();
+                continue;
+            }
             if (offset >= rules_.until) break;
             if (!rules_.keys.matches(record_.key)) continue;
             if (builder_.empty()) base_ = end_ = offset;
@@ -91,9 +99,17 @@ class PieceGatherer {
             builder_.skip(static_cast<std::uint32_t>(offset - end_));
             builder_.add(record_.timestamp_ms, record_.key, record_.value, record_.headers);
             piece_.next = end_ = offset + 1;
+            pass_line();
         }
         if (!cursor.status().ok()) return cursor.status();
         return true;
+    }
+
+    void pass_line() {
+        auto& lines = piece_.extension.lines;
+        if (!lines) return;
+        lines->bytes.end = lines->bytes.end + record_.value.value_or(ByteView()).size() + lines->delimiter_bytes;
+        if (builder_.empty()) lines->bytes.first = lines->bytes.end;
     }
 
     bool has_same_origin(const BatchHeader& header, const BatchExtension& extension) const {

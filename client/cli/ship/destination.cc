@@ -99,7 +99,8 @@ ReadLimits Destination::limits_for(const Track& track) const {
     return {capacity - std::min(capacity, per_record), std::min(capacity, batch_bytes_), per_record};
 }
 
-Status Destination::append(const Track& track, const Lines& lines, const OriginCursor& from, const OriginCursor& to) {
+Status Destination::append(const Track& track, const Lines& lines, const OriginCursor& from, const OriginCursor& to,
+                           Offset repeated_to) {
     std::vector<RecordHeader> headers = headers_;
     if (lines.is_piece) headers.push_back({"ship.continues", as_bytes("1")});
     BatchBuilder builder;
@@ -112,6 +113,10 @@ Status Destination::append(const Track& track, const Lines& lines, const OriginC
     BatchExtension extension;
     extension.origin = BatchOrigin{source, name, {lines.generation}, Offset{lines.offset}};
     extension.step = CursorStep{source, name, track.id, {}, from, to};
+    extension.lines = ShippedLines{
+        {source_tag(track.id, {}), Epoch{lines.generation}, Offset{lines.offset}, Offset{lines.end.offset()}},
+        lines.delimiter_bytes,
+        repeated_to};
     ProduceRequest request;
     request.topic = arguments_.topic;
     request.partition = PartitionIndex{track.partition};

@@ -18,8 +18,10 @@ class Destination final : private Connection::Worker {
     Result<OriginCursor> read_cursor(Track& track);
     // Requires a successful read_cursor().
     ReadLimits limits_for(const Track& track) const;
-    // out_of_order_sequence: the cursor is not `from`, and this call has stored nothing.
-    Status append(const Track& track, const Lines& lines, const OriginCursor& from, const OriginCursor& to);
+    // out_of_order_sequence: the cursor is not `from`, and this call has stored nothing. `repeated_to`: see
+    // ShippedLines.
+    Status append(const Track& track, const Lines& lines, const OriginCursor& from, const OriginCursor& to,
+                  Offset repeated_to);
 
   private:
     std::uint64_t work(std::uint64_t now_ms) override;

@@ -169,8 +169,9 @@ Lines FollowedPath::read_from(const Generation& generation, std::uint64_t offset
     std::size_t at = 0;
     for (std::size_t stop = text.find(delimiter_); stop != std::string::npos; stop = text.find(delimiter_, at)) {
         const bool is_full = stop + (lines.values.size() + 1) * limits.bytes_per_record > limits.batch_bytes;
-        if (at > 0 && is_full) break;
-        if (skips_zeros) at = text.find_first_not_of('\0', at);
+        // Zeros end the batch, so that the lines' lengths tell their places.
+        if (at > 0 && (is_full || (skips_zeros && text[at] == '\0'))) break;
+        lines.delimiter_bytes = static_cast<std::uint32_t>(delimiter_.size());
         lines.values.push_back(text.substr(at, stop - at));
         at = stop + delimiter_.size();
     }

@@ -22,8 +22,9 @@ struct Lines {
     std::uint64_t offset = 0;
     Mark end{};
     std::vector<std::string> values{};
-    bool is_piece = false;    // the one value is not the end of its line
-    bool is_delayed = false;  // there are no values yet, but there will be without a further write
+    bool is_piece = false;              // the one value is not the end of its line
+    bool is_delayed = false;            // there are no values yet, but there will be without a further write
+    std::uint32_t delimiter_bytes = 0;  // behind each value
 };
 
 struct Loss {

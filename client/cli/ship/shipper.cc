@@ -12,9 +12,10 @@
 namespace sedge::cli::ship {
 namespace {
 
-constexpr std::uint64_t kTrustCursorMs = 60'000;  // a topic may be restored while its files are idle
+constexpr std::uint64_t kTrustCursorMs = 60'000;       // a topic may be restored while its files are idle
+constexpr std::uint64_t kSaveGrowthEveryMs = 600'000;  // after a crash and a restore, a hub may get later lines twice
 
-// What is worth a write to flash: growth alone is not.
+// What is worth a write to flash at once: growth alone is not.
 auto layout_of(const Track& track) {
     std::vector<std::tuple<std::uint32_t, Generation::Place, std::uint64_t, bool>> layout;
     layout.reserve(track.generations.size());
@@ -31,7 +32,10 @@ Shipper::Shipper(const Context& context, const ShipArguments& arguments, StateFi
       state_(state),
       track_(track),
       destination_(destination),
-      files_(track, unescaped_delimiter(arguments.delimiter), arguments.from == "end") {}
+      files_(track, unescaped_delimiter(arguments.delimiter), arguments.from == "end") {
+    for (const Generation& each : track.generations) known_[each.number] = Offset{each.seen.offset()};
+    saved_ms_ = monotonic_ms();
+}
 
 void Shipper::look() {
     const auto before = layout_of(track_);
@@ -65,6 +69,7 @@ Status Shipper::read_cursor() {
         for (Generation& each : track_.generations)
             if (each.place == Generation::Place::gone) each.lost_end = each.seen.offset();
         cursor_ = {};
+        repeated_ = known_;
     }
     must_save_ = must_save_ || topic_before != track_.topic_id;
     if (!cursor.ok()) return cursor.status();
@@ -86,8 +91,16 @@ Status Shipper::send(const Lines& lines) {
     const OriginCursor to{Offset{lines.end.value}, epoch_for(track_, lines.generation, cursor_),
                           std::max(cursor_.missed, track_.lost_bytes)};
     if (Status status = to.last_epoch == cursor_.last_epoch ? Status{} : state_.save(); !status.ok()) return status;
-    if (Status status = destination_.append(track_, lines, cursor_, to); !status.ok()) return status;
+    const auto repeated = repeated_.find(lines.generation);
+    const Offset repeated_to = repeated == repeated_.end() ? Offset{} : repeated->second;
+    known_[lines.generation] = std::max(known_[lines.generation], Offset{lines.end.offset()});
+    if (known_.size() > kMaxRuns) known_.erase(known_.begin());
+    if (Status status = destination_.append(track_, lines, cursor_, to, repeated_to); !status.ok()) return status;
     cursor_ = to;
+    if (monotonic_ms() >= saved_ms_ + kSaveGrowthEveryMs) {
+        must_save_ = true;
+        saved_ms_ = monotonic_ms();
+    }
     records_ += lines.values.size();
     if (lines.is_piece && !std::exchange(has_noted_pieces_, true))
         complain("note: a line of " + track_.path + " exceeds the topic's max_batch_bytes, and is stored in pieces");

@@ -8,6 +8,7 @@
 #include "node/core/base/peer_codec_parts.h"
 #include "schema/limits.h"
 #include "schema/msgpack.h"
+#include "schema/topics/shipped_source.h"
 
 namespace sedge::node {
 namespace {
@@ -142,6 +143,8 @@ OriginTable OriginTable::change_by(const BatchExtension& extension, Offset batch
     position.is_partial = extension.is_partial || before.is_partial;
     if (range.source != 0 && (position.is_partial || range.source != source_tag(step.topic_id, step.partition)))
         position.relayed = {range, std::string(extension.origin.value_or(BatchOrigin{}).keys)};
+    else if (extension.lines && !step.mesh_id.starts_with(kShippedSourcePrefix))
+        position.relayed = {extension.lines->bytes};
     OriginTable change;
     Origin& origin =
         change.find_or_add({std::string(step.mesh_id), step.topic_id, step.partition}, std::string(step.topic));
