@@ -21,7 +21,10 @@ void Winners::on_batch(const BatchHeader& header, ByteView batch) {
     const bool goes_back = step.to.last_epoch != step.from.last_epoch && step.to.next < step.from.next + header.count;
     std::set<TopicId>& known = cursors_[mesh_tag(step.mesh_id)];
     const bool has_new_cursor = known.insert(step.topic_id).second && known.size() > 1;
-    if (!goes_back && !has_new_cursor) return;
+    // Under its former id, the mesh may have taken the writes of a clone for its own.
+    std::set<std::uint64_t>& meshes = meshes_[source_tag(step.topic_id, step.partition)];
+    const bool has_new_identity = meshes.insert(mesh_tag(step.mesh_id)).second && meshes.size() > 1;
+    if (!goes_back && !has_new_cursor && !has_new_identity) return;
     for (const Winner& each : winners_) {
         if (!each.is_own) unsettled_.try_emplace(each.offset, each.rank);
     }

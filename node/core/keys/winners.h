@@ -47,7 +47,8 @@ class Winners {
     std::deque<Winner> winners_;
     std::map<Offset, WriteRank> unsettled_;
     std::vector<Offset> overridden_;
-    std::map<std::uint64_t, std::set<TopicId>> cursors_;  // by the mesh_tag() of their sources
+    std::map<std::uint64_t, std::set<TopicId>> cursors_;       // by the mesh_tag() of their sources
+    std::map<std::uint64_t, std::set<std::uint64_t>> meshes_;  // the mesh_tag()s, by source_tag()
     const std::uint64_t own_mesh_;
     bool has_own_ = false;     // any record
     bool is_relayed_ = false;  // the batch at hand has come through another mesh
