@@ -146,6 +146,9 @@ Status check_link(const LinkDefinition& link) {
         return bad_link("compression: must be zstd, lz4 or none");
     if (const Status status = check_key_filters(link.keys); !status.ok()) return bad_link("keys: " + status.message);
     if (Status status = check_remote_options(link); !status.ok()) return status;
+    if (link.keep_alive_ms != 0 &&
+        (link.keep_alive_ms < limits::kMinLinkKeepAliveMs || link.keep_alive_ms > limits::kMaxLinkKeepAliveMs))
+        return bad_link("keep-alive: must be 1s to 12h");
     if (link.from_end && link.from_ms != 0) return bad_link("a link starts at the end or at a time, not at both");
     if (link.keep_until_sent && link.push.empty())
         return bad_link("keep_until_sent holds back this mesh's retention, so it needs topics to push");

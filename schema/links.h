@@ -15,6 +15,7 @@
 
 #include "schema/ids.h"
 #include "schema/link_remote.h"
+#include "schema/origin_history.h"
 #include "schema/status.h"
 
 namespace sedge {
@@ -28,6 +29,8 @@ inline constexpr std::size_t kMaxLinkPartitions = 10'000;  // that one link copi
 inline constexpr std::size_t kMaxLinkMessageBytes = 512;   // a longer LinkStall::message is cut
 inline constexpr std::uint64_t kMinLinkRate = 100;         // bytes per second
 inline constexpr std::uint32_t kMaxLinkPriority = 1'000;
+inline constexpr std::uint64_t kMinLinkKeepAliveMs = 1'000, kMaxLinkKeepAliveMs = 43'200'000;
+inline constexpr std::size_t kMaxLinkStarts = 1'000;  // in each list of a LinkMemory
 }  // namespace limits
 
 // The priority of the source topics that a name or a pattern matches.
@@ -35,6 +38,18 @@ struct TopicPriority {
     std::string pattern;
     std::uint32_t priority = 0;
     bool operator==(const TopicPriority&) const = default;
+};
+
+// What the mesh remembers of a link beside its owner's choices. It needs feature level 4, and outlives a replacement.
+struct LinkMemory {
+    std::string mesh_id{};        // of the mesh when the link was created; empty if an earlier release did that
+    std::string session_mesh{};   // stands for `mesh_id` in the MQTT client id, if the mesh was restored
+    std::string subscribed_as{};  // the client id for which a broker has begun to queue messages
+    // With `from_end`: what each source partition had at the link's start, up to its leader's epoch. An empty partition
+    // is left out. Responses have neither list.
+    std::optional<std::vector<CopiedRange>> push_starts{}, pull_starts{};
+    std::string far_id{};  // of the far side, if another link may lead there too
+    bool operator==(const LinkMemory&) const = default;
 };
 
 struct LinkDefinition {
@@ -56,7 +71,7 @@ struct LinkDefinition {
     std::string remote_mesh_key{};
     std::string public_key{};  // of the link's identity, a user of the far mesh
     // The mesh draws it when the link is created or replaced, and ignores it in a request. While the id stays, only
-    // `rate`, `priority` and `paused` change.
+    // `rate`, `priority`, `paused` and `memory` change.
     std::uint64_t id = 0;
     std::uint64_t created_ms = 0;  // wall clock, set by the mesh; a replacement keeps it
     // A partition that the receiver has nothing of is copied from its start. With one of these it is copied from where
@@ -66,6 +81,8 @@ struct LinkDefinition {
     // Only records whose key matches one of these are copied, if there are any; see RecordFilter.
     std::vector<std::string> keys{};
     RemoteOptions remote{};
+    std::uint64_t keep_alive_ms = 0;  // how often an idle link tests its line; 0: the default
+    LinkMemory memory{};              // set by the mesh
 
     bool operator==(const LinkDefinition&) const = default;
 
@@ -94,7 +111,8 @@ inline RemoteKind remote_kind_of(const LinkDefinition& link) {
 }
 // True if a node of release 0.2 would run the link wrongly. create_link is then sent as "create_extended_link".
 inline bool is_extended(const LinkDefinition& link) {
-    return !link.keys.empty() || link.remote != RemoteOptions{} || remote_kind_of(link) != RemoteKind::sedge;
+    return link.keep_alive_ms != 0 || !link.keys.empty() || link.remote != RemoteOptions{} ||
+           remote_kind_of(link) != RemoteKind::sedge;
 }
 
 // invalid_config that names the field and says what would be right.
@@ -198,7 +216,15 @@ struct DeleteLinkRequest {
     std::string_view link;
 };
 
-// To these three: the link as it is now, or as it was before its deletion.
+// "note_link": adds to the memory of the link with this id what it lacks. With the id 0, a restore leaves
+// `session_mesh` to the next link of this name.
+struct NoteLinkRequest {
+    std::string_view link;
+    std::uint64_t id = 0;
+    LinkMemory memory{};
+};
+
+// To these four: the link as it is now, or as it was before its deletion.
 struct LinkResponse {
     LinkDefinition link;
     bool changed = true;    // false: it was like this before the request

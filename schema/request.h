@@ -233,7 +233,7 @@ using RequestBody =
                  DeleteLinkRequest, ListLinksRequest, OriginCursorsRequest, RevokeUserRequest, ListRevocationsRequest,
                  OriginHistoryRequest, AddMqttRuleRequest, RemoveMqttRuleRequest, ListMqttRulesRequest, GetKeyRequest,
                  CreateInvitationRequest, DeleteInvitationRequest, ListInvitationsRequest, EnrolRequest, FindMqttTopicRequest,
-                 ReadMqttRetainedRequest>;
+                 ReadMqttRetainedRequest, NoteLinkRequest>;
 
 struct Request {
     std::uint64_t correlation_id = 0;

@@ -198,7 +198,7 @@ struct Broker::Parts {
     Balancer balancer{context, cluster, peers, responder, voters, directory, recovery, proposer};
 
     // --- Links to other meshes ---
-    Links links{context, responder, writes, cluster, voters, users, peers, forwarder, sent};
+    Links links{context, responder, writes, cluster, voters, users, peers, forwarder, sent, own_requests};
     Invitations invitations{context, responder, writes,       cluster,
                             voters,  users,     user_service, {mqtt_rules, links.directory(), own_requests}};
 

@@ -10,6 +10,7 @@ inline constexpr std::array kLinkApis{
     api<CreateLinkRequest, LinkResponse>("create_link").guarded_as("create_extended_link").since(2),
     api<AlterLinkRequest, LinkResponse>("alter_link").since(2),
     api<DeleteLinkRequest, LinkResponse>("delete_link").since(2),
+    api<NoteLinkRequest, LinkResponse>("note_link").since(2),
     api<ListLinksRequest, ListLinksResponse>("list_links").since(2).read_only(),
     api<OriginCursorsRequest, OriginCursorsResponse>("origin_cursors").since(2).at_leader().read_only(),
     api<OriginHistoryRequest, OriginHistoryResponse>("origin_history").since(2).at_leader().read_only(),
@@ -29,6 +30,23 @@ inline constexpr auto kFields<RemoteOptions> = Table{optional("user", &RemoteOpt
                                                      optional("dead_letter", &RemoteOptions::dead_letter),
                                                      optional("proxy", &RemoteOptions::proxy),
                                                      optional("proxy_user", &RemoteOptions::proxy_user)};
+
+template <>
+inline constexpr auto kColumns<CopiedRange> =
+    Table{&CopiedRange::source, &CopiedRange::epoch, &CopiedRange::first, &CopiedRange::end};
+
+template <>
+inline constexpr auto kFields<LinkMemory> = Table{optional("mesh_id", &LinkMemory::mesh_id),
+                                                  optional("session_mesh", &LinkMemory::session_mesh),
+                                                  optional("subscribed_as", &LinkMemory::subscribed_as),
+                                                  optional("push_starts", &LinkMemory::push_starts),
+                                                  optional("pull_starts", &LinkMemory::pull_starts),
+                                                  optional("far_id", &LinkMemory::far_id)};
+
+template <>
+inline constexpr auto kFields<NoteLinkRequest> =
+    Table{required("link", &NoteLinkRequest::link), optional("id", &NoteLinkRequest::id),
+          required("memory", &NoteLinkRequest::memory)};
 
 // The mesh stores the next two in this form, too.
 template <>
@@ -58,7 +76,9 @@ inline constexpr auto kFields<LinkDefinition> = Table{required("name", &LinkDefi
                                                       optional("from_end", &LinkDefinition::from_end),
                                                       optional("from_ms", &LinkDefinition::from_ms),
                                                       optional("keys", &LinkDefinition::keys),
-                                                      optional("remote", &LinkDefinition::remote)};
+                                                      optional("remote", &LinkDefinition::remote),
+                                                      optional("keep_alive_ms", &LinkDefinition::keep_alive_ms),
+                                                      optional("memory", &LinkDefinition::memory)};
 
 template <>
 inline constexpr auto kFields<LinkStall> =
@@ -160,10 +180,6 @@ inline constexpr auto kFields<OriginHistoryRequest> =
 
 template <>
 inline constexpr auto kColumns<EpochEnd> = Table{&EpochEnd::epoch, &EpochEnd::end};
-
-template <>
-inline constexpr auto kColumns<CopiedRange> =
-    Table{&CopiedRange::source, &CopiedRange::epoch, &CopiedRange::first, &CopiedRange::end};
 
 template <>
 inline constexpr auto kFields<CursorHistory> =

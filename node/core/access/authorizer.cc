@@ -151,7 +151,7 @@ bool Authorizer::admit_by_rule(const ConnectionId& from, const Request& request)
             } else if constexpr (ManagesUsers<Body>) {
                 return refuse(from, request, needs_admin(principal));
             } else if constexpr (OneOf<Body, ForceQuorumRequest, DiagnosticsRequest, CreateLinkRequest,
-                                       AlterLinkRequest, DeleteLinkRequest, AddMqttRuleRequest,
+                                       AlterLinkRequest, DeleteLinkRequest, NoteLinkRequest, AddMqttRuleRequest,
                                        RemoveMqttRuleRequest>) {
                 // The node that forwards a request for diagnostics has authorized it.
                 if (std::is_same_v<Body, DiagnosticsRequest> && !from.is_client()) return true;

@@ -259,9 +259,9 @@ void Cluster::raise_feature_level(std::uint64_t level) {
     if (feature_level_ >= kFeatureLevel2) registers_->send_summaries();
 }
 
-Status Cluster::check_level_3(std::string_view what) const {
-    if (feature_level() >= kFeatureLevel3) return {};
-    if (lowest_feature_level(members()) >= kFeatureLevel3)
+Status Cluster::check_level(std::uint32_t level, std::string_view what) const {
+    if (feature_level() >= level) return {};
+    if (lowest_feature_level(members()) >= level)
         return {ErrorCode::busy, "the mesh is about to raise its feature level; try again"};
     return {ErrorCode::invalid_config,
             "a node of the mesh is too old to " + std::string(what) + "; upgrade all nodes first"};

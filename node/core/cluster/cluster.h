@@ -90,7 +90,8 @@ class Cluster final : public PeerAddresses, public Part {
 
     // --- Registers ---
     // An error for a request unless the mesh has feature level 3. `what` completes "too old to".
-    Status check_level_3(std::string_view what) const;
+    Status check_level_3(std::string_view what) const { return check_level(kFeatureLevel3, what); }
+    Status check_level(std::uint32_t level, std::string_view what) const;
     Registers& registers() { return *registers_; }
     const Registers& registers() const { return *registers_; }
     // Like Registers::change(), but `then` runs in run_continuations(), after the register updates have been applied.

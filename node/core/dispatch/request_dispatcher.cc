@@ -162,7 +162,7 @@ void RequestDispatcher::serve(Now now, const ConnectionId& from, const Request& 
         [&](const ListMqttRulesRequest& body) {
             if (admit_other(from, id)) to_.mqtt_rules.on_request(now, from, id, body);
         },
-        [&](const OneOf<CreateLinkRequest, AlterLinkRequest, DeleteLinkRequest> auto& body) {
+        [&](const OneOf<CreateLinkRequest, AlterLinkRequest, DeleteLinkRequest, NoteLinkRequest> auto& body) {
             if (admit_admin(from, id)) to_.links.edits().on_request(now, from, id, body);
         },
         [&](const OneOf<CreateInvitationRequest, DeleteInvitationRequest, ListInvitationsRequest, EnrolRequest> auto&

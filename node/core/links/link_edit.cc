@@ -41,10 +41,68 @@ bool is_invited(const StoredLink& link) {
     return remote_kind_of(link.definition) == RemoteKind::sedge && !link.definition.remote.user.empty();
 }
 
+// A replacement begins a topic where the link before it did.
+void set_starts(const LinkEdit& edit, const LinkDefinition& old, LinkDefinition& link) {
+    LinkMemory& memory = link.memory;
+    if (!link.from_end || link.pull != old.pull || link.remotes != old.remotes) memory.pull_starts.reset();
+    if (!link.from_end) memory.push_starts.reset();
+    if (!edit.ends || (old.from_end && !old.push.empty() && !memory.push_starts)) return;
+    std::vector<CopiedRange> starts = memory.push_starts.value_or(std::vector<CopiedRange>());
+    for (const auto& [topic, ends] : *edit.ends) {
+        if (old.from_end && link_matches(old.push, topic)) continue;
+        for (const CopiedRange& each : ends) {
+            if (std::ranges::count(starts, each.source, &CopiedRange::source) == 0) starts.push_back(each);
+        }
+    }
+    memory.push_starts = starts.size() <= limits::kMaxLinkStarts ? std::optional(starts) : std::nullopt;
+}
+
+// False if the register has no space for the link.
+bool store_link(const StoredLink& link, LinkRegister& value) {
+    LinkRegister next = value;
+    next.set(link);
+    if (!next.make_fit()) return false;
+    value = std::move(next);
+    return true;
+}
+
+Status links_are_full() {
+    return {ErrorCode::invalid_config,
+            "the definitions of all links may have " + std::to_string(LinkRegister::kMaxBytes >> 10U) +
+                " KB together, with their certificates; use patterns with '*', or delete a link"};
+}
+
+Result<LinkResponse> note_link(const LinkEdit& edit, LinkRegister& value) {
+    const StoredLink* old = value.find(edit.name);
+    if (edit.noted_id == 0) {
+        // A link that runs already has begun a session of its own.
+        if (old != nullptr) return LinkResponse{old->definition, false};
+        LinkRegister next = value;
+        next.inherited[edit.name] = {edit.noted.mesh_id, edit.noted.session_mesh, edit.noted.subscribed_as};
+        if (next.inherited.size() > limits::kMaxLinks || !next.make_fit()) return links_are_full();
+        value = std::move(next);
+        return LinkResponse{{edit.name}};
+    }
+    if (old == nullptr || old->definition.id != edit.noted_id) return unknown_link(edit.name);
+    StoredLink link = *old;
+    LinkMemory& memory = link.definition.memory;
+    if (!edit.noted.subscribed_as.empty()) memory.subscribed_as = edit.noted.subscribed_as;
+    if (!edit.noted.far_id.empty()) memory.far_id = edit.noted.far_id;
+    if (!memory.pull_starts) memory.pull_starts = edit.noted.pull_starts;
+    if (link == *old) return LinkResponse{link.definition, false};
+    if (!store_link(link, value)) return links_are_full();
+    return LinkResponse{link.definition};
+}
+
 Result<LinkResponse> put_link(const LinkEdit& edit, const LinkKeyring& keyring, LinkRegister& value) {
     StoredLink link = edit.link;
-    if (const StoredLink* old = value.find(edit.name)) {
+    LinkMemory& memory = link.definition.memory;
+    const auto inherited = value.inherited.find(edit.name);
+    if (inherited != value.inherited.end() && inherited->second.mesh_id == memory.mesh_id) memory = inherited->second;
+    const StoredLink* old = value.find(edit.name);
+    if (old != nullptr) {
         link.definition.created_ms = old->definition.created_ms;
+        memory = old->definition.memory;
         if (edit.kind == LinkEdit::Kind::replace && is_invited(*old) && !is_invited(link) && keyring.can_run(*old)) {
             return Status{ErrorCode::invalid_config,
                           "link '" + edit.name +
@@ -69,15 +127,17 @@ Result<LinkResponse> put_link(const LinkEdit& edit, const LinkKeyring& keyring, 
                       "a mesh has at most " + std::to_string(limits::kMaxLinks) + " links; delete one first"};
     }
     if (Status status = check_shared_cursors(link.definition, value); !status.ok()) return status;
-    LinkRegister next = value;
-    next.set(link);
-    if (!next.make_fit()) {
-        return Status{ErrorCode::invalid_config,
-                      "the definitions of all links may have " + std::to_string(LinkRegister::kMaxBytes >> 10U) +
-                          " KB together, with their certificates; use patterns with '*', or delete a link"};
+    set_starts(edit, old != nullptr ? old->definition : LinkDefinition{}, link.definition);
+    if (old != nullptr && old->definition.remotes != link.definition.remotes) memory.subscribed_as = memory.far_id = "";
+    if (link.definition.pull.empty()) memory.subscribed_as.clear();
+    if (!store_link(link, value)) {
+        memory.push_starts.reset();
+        if (!store_link(link, value)) return links_are_full();
     }
-    value = std::move(next);
-    return LinkResponse{std::move(link.definition)};
+    const char* warning = edit.ends && !memory.push_starts ? "the mesh cannot store where these partitions end, so the "
+                                                             "records' timestamps decide where the link begins"
+                                                           : "";
+    return LinkResponse{std::move(link.definition), true, warning};
 }
 
 }  // namespace
@@ -85,6 +145,7 @@ Result<LinkResponse> put_link(const LinkEdit& edit, const LinkKeyring& keyring, 
 Result<LinkResponse> apply_link_edit(const LinkEdit& edit, const LinkKeyring& keyring, LinkRegister& value) {
     if (edit.kind == LinkEdit::Kind::create || edit.kind == LinkEdit::Kind::replace)
         return put_link(edit, keyring, value);
+    if (edit.kind == LinkEdit::Kind::note) return note_link(edit, value);
     const StoredLink* old = value.find(edit.name);
     if (old == nullptr) return unknown_link(edit.name);
     StoredLink link = *old;

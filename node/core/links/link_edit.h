@@ -10,7 +10,7 @@
 namespace sedge::node {
 
 struct LinkEdit {
-    enum class Kind : std::uint8_t { create, replace, alter, erase };
+    enum class Kind : std::uint8_t { create, replace, alter, erase, note };
 
     Kind kind = Kind::create;
     std::string name{};
@@ -19,6 +19,11 @@ struct LinkEdit {
     std::optional<bool> paused{};
     std::optional<std::uint64_t> rate{};
     std::optional<std::uint32_t> priority{};
+    // Of create and replace with `from_end`: the present ends, by pushed topic.
+    std::optional<std::map<std::string, std::vector<CopiedRange>>> ends{};
+    // Of note:
+    std::uint64_t noted_id = 0;
+    LinkMemory noted{};
 };
 
 // Changes `value` only if the response says so.

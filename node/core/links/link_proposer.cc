@@ -15,6 +15,7 @@ const char* link_change_text(const LinkEdit& edit) {
         case LinkEdit::Kind::create: return "created";
         case LinkEdit::Kind::replace: return "replaced";
         case LinkEdit::Kind::erase: return "deleted";
+        case LinkEdit::Kind::note:
         case LinkEdit::Kind::alter: break;
     }
     if (!edit.paused) return "altered";
@@ -85,7 +86,7 @@ void LinkProposer::finish(const Handle& proposal, Result<LinkResponse> result) {
     const ConnectionId& client = proposal->from;
     responder_.accounts().end_wait(client);
     if (!result.ok()) return responder_.reject(client, proposal->correlation_id, result.status());
-    if (result->changed) {
+    if (result->changed && proposal->edit.kind != LinkEdit::Kind::note) {
         remarks_.push_back({.event = "link_changed",
                             .reason = {},
                             .is_warning = false,
@@ -94,7 +95,8 @@ void LinkProposer::finish(const Handle& proposal, Result<LinkResponse> result) {
                                        {"by", std::string(users_.name_of(client.principal))}},
                             .client = client});
     }
-    result->warning = proposal->warning;
+    result->link = shown_link(std::move(result->link));
+    result->warning += (result->warning.empty() || proposal->warning.empty() ? "" : "; ") + proposal->warning;
     // This node need not be one of the voters that have stored the change, so its own copy is awaited too.
     writes_.respond_when_durable(client, proposal->correlation_id, std::move(result).value());
 }

@@ -77,6 +77,11 @@ bool read_dropped_filter(MsgpackReader& reader, DroppedFilter& out) {
 
 }  // namespace
 
+LinkDefinition shown_link(LinkDefinition link) {
+    link.memory.push_starts = link.memory.pull_starts = std::nullopt;
+    return link;
+}
+
 std::uint32_t session_mark(const LinkDefinition& link) {
     return crc32c(as_bytes(link.remote.client_id.empty() ? link.name : " " + link.remote.client_id));
 }
@@ -130,19 +135,21 @@ void LinkRegister::count_change(std::uint64_t change_id) {
 Buffer encode_link_register(const LinkRegister& value) {
     Buffer bytes;
     MsgpackWriter writer(bytes);
-    writer.array(kLinkRegisterElements + (value.dropped.empty() ? 0 : 1));
+    const std::uint32_t further = !value.inherited.empty() ? 2 : value.dropped.empty() ? 0 : 1;
+    writer.array(kLinkRegisterElements + further);
     writer.uint(kLinkRegisterFormat);
     writer.uint(value.revision);
     writer.array(static_cast<std::uint32_t>(value.changes.size()));
     for (const std::uint64_t id : value.changes) writer.uint(id);
     writer.array(static_cast<std::uint32_t>(value.links.size()));
     for (const StoredLink& link : value.links) write_stored_link(writer, link);
-    if (!value.dropped.empty()) writer.array(static_cast<std::uint32_t>(value.dropped.size()));
+    if (further != 0) writer.array(static_cast<std::uint32_t>(value.dropped.size()));
     for (const DroppedFilter& each : value.dropped) {
         writer.array(kDroppedFilterElements);
         writer.uint(each.session);
         writer.str(each.filter);
     }
+    if (further == 2) codec::write_value(writer, value.inherited);
     return bytes;
 }
 
@@ -158,7 +165,8 @@ std::optional<LinkRegister> decode_link_register(ByteView bytes) {
         read_link_list(reader, limits::kMaxLinks, value.links, read_stored_link) &&
         (size == kLinkRegisterElements ||
          (read_link_list(reader, LinkRegister::kMaxDroppedFilters, value.dropped, read_dropped_filter) &&
-          reader.skip(size - kLinkRegisterElements - 1))) &&
+          (size == kLinkRegisterElements + 1 ||
+           (codec::read_value(reader, value.inherited) && reader.skip(size - kLinkRegisterElements - 2))))) &&
         std::ranges::adjacent_find(value.links, std::greater_equal<>(), stored_name) == value.links.end();
     if (!is_valid) return std::nullopt;
     return value;

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -43,6 +44,9 @@ struct DroppedFilter {
     bool operator==(const DroppedFilter&) const = default;
 };
 
+// The definition as responses have it.
+LinkDefinition shown_link(LinkDefinition link);
+
 // Links with the same mark have the same session at their broker.
 std::uint32_t session_mark(const LinkDefinition& link);
 
@@ -57,6 +61,8 @@ struct LinkRegister {
     std::vector<std::uint64_t> changes{};  // the random ids of the newest writes, so that a proposer knows its own
     std::vector<StoredLink> links{};       // by name
     std::vector<DroppedFilter> dropped{};  // oldest first; they give way to new definitions
+    std::map<std::string, LinkMemory>
+        inherited{};  // what a restore has left to the links of these names. Feature level 4
 
     const StoredLink* find(std::string_view name) const;
     std::vector<std::string> dropped_filters_of(const LinkDefinition& link) const;

@@ -5,10 +5,24 @@
 #include "node/core/base/feature_level.h"
 #include "node/core/base/mesh_limits.h"
 #include "node/core/links/link_report.h"
+#include "node/core/log/catalogue.h"
 #include "schema/remote/remote_rules.h"
 
 namespace sedge::node {
 namespace {
+
+std::vector<CopiedRange> ends_of_topic(const TopicInfo& topic, const std::string& own_name) {
+    std::vector<CopiedRange> ends;
+    for (const PartitionInfo& each : topic.partitions) {
+        // Only its own node knows the epoch of a partition without replicas.
+        const bool knows_epoch = each.epoch != Epoch{} && (each.replicas.size() > 1 || each.leader == own_name);
+        const Offset end = each.stable_end.value_or(each.high_watermark);
+        if (end != Offset{})
+            ends.push_back(
+                {source_tag(topic.id, each.partition), knows_epoch ? each.epoch : Epoch{UINT32_MAX}, {}, end});
+    }
+    return ends;
+}
 
 std::string link_endpoint_of(std::string_view remote) {
     constexpr std::string_view kLocalhost = "localhost:";
@@ -18,9 +32,13 @@ std::string link_endpoint_of(std::string_view remote) {
 
 }  // namespace
 
-LinkService::LinkService(Responder& responder, WriteQueue& writes, const Cluster& cluster, const VoterManager& voters,
-                         const LinkKeyring& keyring, LinkProposer& proposer)
-    : responder_(responder),
+LinkService::LinkService(const CoreContext& context, OwnRequests& requests, Responder& responder, WriteQueue& writes,
+                         const Cluster& cluster, const VoterManager& voters, const LinkKeyring& keyring,
+                         LinkProposer& proposer)
+    : options_(context.options),
+      catalogue_(context.catalogue),
+      requests_(requests),
+      responder_(responder),
       writes_(writes),
       cluster_(cluster),
       voters_(voters),
@@ -32,13 +50,59 @@ void LinkService::on_request(Now now, const ConnectionId& from, std::uint64_t co
     Status status = check_link(request.link);
     if (status.ok()) status = check_link_credentials(request.link, request.credentials);
     if (status.ok()) status = check_remotes(request.link);
-    if (status.ok()) status = check_start(request.link);
+    if (status.ok()) status = check_level(request);
     if (status.ok()) status = check_capacity(now);
     if (!status.ok()) return responder_.reject(from, correlation_id, std::move(status));
     Result<StoredLink> link = keyring_.seal(request);
     if (!link.ok()) return responder_.reject(from, correlation_id, link.status());
     const LinkEdit::Kind kind = request.replace ? LinkEdit::Kind::replace : LinkEdit::Kind::create;
-    propose(now, from, correlation_id, {kind, request.link.name, std::move(link).value()});
+    LinkEdit edit{kind, request.link.name, std::move(link).value()};
+    const bool can_remember = cluster_.feature_level() >= kFeatureLevel4;
+    edit.link.definition.memory = {can_remember ? options_.mesh_id : ""};
+    if (can_remember && request.link.from_end && !request.link.push.empty())
+        return read_ends(now, from, correlation_id, std::move(edit));
+    propose(now, from, correlation_id, std::move(edit));
+}
+
+// A partition whose leader is silent counts with what this node has of it, so the link begins too early at worst.
+void LinkService::read_ends(Now now, const ConnectionId& from, std::uint64_t correlation_id, LinkEdit edit) {
+    std::vector<std::string_view> topics;
+    for (const auto& [name, topic] : catalogue_.topics()) {
+        if (link_matches(edit.link.definition.push, name)) topics.emplace_back(name);
+    }
+    edit.ends.emplace();
+    if (topics.empty()) return propose(now, from, correlation_id, std::move(edit));
+    if (!responder_.accounts().begin_wait(from))
+        return responder_.reject(from, correlation_id, {ErrorCode::busy, "too many requests wait; try again"});
+    const auto shared = std::make_shared<LinkEdit>(std::move(edit));
+    for (const std::string_view topic : topics) {
+        const auto on_topic = [this, from, correlation_id, shared, name = std::string(topic), count = topics.size()](
+                                  Now later, const ResponseBody& response, const auto& /*batches*/) {
+            const auto* described = std::get_if<TopicResponse>(&response);
+            shared->ends->emplace(
+                name, ends_of_topic(described != nullptr ? described->topic : TopicInfo{}, options_.node_name));
+            if (shared->ends->size() < count) return;
+            responder_.accounts().end_wait(from);
+            propose(later, from, correlation_id, *shared);
+        };
+        requests_.ask(DescribeTopicRequest{topic}, on_topic);
+    }
+}
+
+void LinkService::on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id,
+                             const NoteLinkRequest& request) {
+    const LinkMemory& memory = request.memory;
+    Status status = cluster_.check_level(kFeatureLevel4, "remember a link's session or start");
+    if (std::max(memory.session_mesh.size(), memory.far_id.size()) > limits::kMaxMeshIdBytes ||
+        memory.subscribed_as.size() > limits::kMaxRemoteTextBytes ||
+        !is_utf8(as_bytes(memory.session_mesh + " " + memory.subscribed_as + " " + memory.far_id)) ||
+        (memory.pull_starts && memory.pull_starts->size() > limits::kMaxLinkStarts))
+        status = {ErrorCode::invalid_config, "a link's memory exceeds its limits"};
+    if (!status.ok()) return responder_.reject(from, correlation_id, std::move(status));
+    LinkEdit edit{
+        .kind = LinkEdit::Kind::note, .name = std::string(request.link), .noted_id = request.id, .noted = memory};
+    edit.noted.mesh_id = options_.mesh_id;
+    propose(now, from, correlation_id, std::move(edit));
 }
 
 void LinkService::on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id,
@@ -75,7 +139,9 @@ Status LinkService::check_mesh(Now now) const {
     return {ErrorCode::busy, "the mesh is about to raise its feature level; try again"};
 }
 
-Status LinkService::check_start(const LinkDefinition& link) const {
+Status LinkService::check_level(const CreateLinkRequest& request) const {
+    const LinkDefinition& link = request.link;
+    if (link.keep_alive_ms != 0) return cluster_.check_level(kFeatureLevel4, "keep to a link's keep-alive");
     if (!link.keys.empty()) return cluster_.check_level_3("limit a link to some keys");
     if (is_extended(link))
         return cluster_.check_level_3("run a link to another system, through a proxy or with an invitation");

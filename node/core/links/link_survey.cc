@@ -45,7 +45,8 @@ void LinkSurvey::respond(const ConnectionId& to, std::uint64_t correlation_id, s
     for (const StoredLink& each : directory_.all()) {
         const LinkDefinition& link = each.definition;
         if (!name.empty() && link.name != name) continue;
-        response.links.push_back({link, cluster_.name_of(assignment_.runner()), statuses_.of(link, !name.empty())});
+        response.links.push_back(
+            {shown_link(link), cluster_.name_of(assignment_.runner()), statuses_.of(link, !name.empty())});
     }
     if (to.is_client() && !name.empty() && response.links.empty())
         return responder_.reject(to, correlation_id, unknown_link(name));

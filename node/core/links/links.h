@@ -21,12 +21,12 @@ class Links final : public Part, public ProblemSource {
   public:
     Links(const CoreContext& context, Responder& responder, WriteQueue& writes, Cluster& cluster,
           const VoterManager& voters, const UserDirectory& users, PeerSender& peers, Forwarder& forwarder,
-          SentOffsets& sent)
+          SentOffsets& sent, OwnRequests& requests)
         : catalogue_(context.catalogue),
           keyring_(context.options.security),
           directory_(context.lifecycle, cluster),
           proposer_(context.options, responder, writes, cluster, users, keyring_, directory_, context.remarks),
-          edits_(responder, writes, cluster, voters, keyring_, proposer_),
+          edits_(context, requests, responder, writes, cluster, voters, keyring_, proposer_),
           statuses_(directory_, sent),
           assignment_(context.options, context.lifecycle, cluster, keyring_, directory_, statuses_, context.remarks),
           survey_(context.options, context.lifecycle, responder, cluster, forwarder, directory_, statuses_,

@@ -107,6 +107,8 @@ inline Named<RequestBody> version_2_requests() {
         {"list_mqtt_rules", ListMqttRulesRequest{}},
         {"find_mqtt_topic", FindMqttTopicRequest{"plant/valve", true}},
         {"read_mqtt_retained", ReadMqttRetainedRequest{"plant/#", Offset{7}}},
+        {"note_link",
+         NoteLinkRequest{"hub", 7, {.subscribed_as = "oslo", .pull_starts = {{{9, Epoch{2}, {}, Offset{30}}}}}}},
         {"create_extended_link", CreateLinkRequest{{.name = "cloud",
                                                     .remotes = {"mqtts://broker.example.org:8883"},
                                                     .push = {"mqtt"},

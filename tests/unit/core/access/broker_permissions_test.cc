@@ -98,6 +98,7 @@ std::vector<PermissionRow> permission_rows() {
         {CreateLinkRequest{{.name = "hub"}}, "a", invalid_config},
         {AlterLinkRequest{"hub", true}, "a", unknown_link},
         {DeleteLinkRequest{"hub"}, "a", unknown_link},
+        {NoteLinkRequest{"hub", 1}, "a", unknown_link},
         {ListLinksRequest{}, "apnM"},
         {OriginHistoryRequest{"plant.t"}, "apnwmM", ok, true},
         // MQTT's rules.
