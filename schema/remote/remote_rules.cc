@@ -202,6 +202,11 @@ std::string mqtt_prefix_of(const LinkDefinition& link, std::string_view own_mesh
     return prefix;
 }
 
+std::string_view mqtt_session_mesh_of(const LinkDefinition& link, std::string_view own_mesh_id) {
+    const LinkMemory& memory = link.memory;
+    return memory.mesh_id == own_mesh_id && !memory.session_mesh.empty() ? memory.session_mesh : own_mesh_id;
+}
+
 std::string_view mqtt_version_of(const LinkDefinition& link) {
     const std::string_view only = remote_profile(link.remote.profile).mqtt_version;
     return only.empty() ? link.remote.mqtt_version : only;

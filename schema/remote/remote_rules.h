@@ -21,6 +21,8 @@ Status check_link_credentials(const LinkDefinition& link, const LinkCredentials&
 
 // What stands before a record's key in its MQTT topic. A link that only pulls puts it before the keys instead.
 std::string mqtt_prefix_of(const LinkDefinition& link, std::string_view own_mesh_id);
+// The mesh id in the link's default client id. A mesh with a new identity leaves the session to its original.
+std::string_view mqtt_session_mesh_of(const LinkDefinition& link, std::string_view own_mesh_id);
 // The version that the link or its profile names; empty if there is none.
 std::string_view mqtt_version_of(const LinkDefinition& link);
 // MQTT 3.1.1 would return pushed messages that match a pulled filter. The error if the link has such a filter.

@@ -8,6 +8,7 @@
 #include "client/cli/backup/partition_backup.h"
 #include "client/cli/backup/patterns.h"
 #include "client/cli/clocks.h"
+#include "schema/remote/remote_rules.h"
 #include "schema/topics/mqtt_topics.h"
 #include "schema/topics/topic_ancestors.h"
 #include "schema/util/quantity.h"
@@ -84,6 +85,7 @@ class BackupRun {
     void mark_deleted(const std::string& name);
     void read_users();
     void read_mqtt_rules();
+    void read_link_sessions();
     std::optional<Groups> read_groups();
     std::size_t copy_for(const TopicInfo& topic);
     // Returns the topics that need another round. Both map a name to the id that the topic had before the round.
@@ -120,7 +122,10 @@ int BackupRun::run(const std::vector<TopicInfo>& topics) {
         if (copy.state == CopyState::current && matches_any(arguments_.topics, name)) wanted.emplace(name, copy.id);
     }
     if (arguments_.includes_users()) read_users();
-    if (arguments_.topics.empty()) read_mqtt_rules();
+    if (arguments_.topics.empty()) {
+        read_mqtt_rules();
+        read_link_sessions();
+    }
     for (int round = 0; round < kMaxBackupRounds && !wanted.empty(); ++round) wanted = copy_round(wanted);
     for (const auto& [name, id] : wanted) report_.problem("topic '" + name + "' kept changing while it was copied");
     save();
@@ -165,6 +170,21 @@ void BackupRun::read_mqtt_rules() {
     if (!rules.ok()) return report_.problem("the MQTT rules are not backed up", rules.status());
     manifest_.mqtt_rules.clear();
     for (const MqttRule& rule : *rules) manifest_.mqtt_rules.emplace_back(rule.filter, rule.topic);
+}
+
+void BackupRun::read_link_sessions() {
+    const Reply reply = mesh_.call({}, ListLinksRequest{});
+    const ErrorCode code = reply.status.code;
+    if (code == ErrorCode::not_authorized || code == ErrorCode::unknown_api || code == ErrorCode::unsupported_version)
+        return;
+    if (code != ErrorCode::ok) return report_.problem("the links' MQTT sessions are not backed up", reply.status);
+    manifest_.link_sessions.clear();
+    for (const LinkInfo& each : std::get<ListLinksResponse>(reply.body).links) {
+        const LinkDefinition& link = each.link;
+        if (remote_kind_of(link) != RemoteKind::mqtt || link.pull.empty()) continue;
+        manifest_.link_sessions[link.name] = {
+            {}, std::string(mqtt_session_mesh_of(link, manifest_.mesh_id)), link.memory.subscribed_as};
+    }
 }
 
 std::optional<BackupRun::Groups> BackupRun::read_groups() {

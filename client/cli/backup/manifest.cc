@@ -198,7 +198,8 @@ constexpr auto kFields<backup::Manifest> =
           ComputedField<backup::Manifest>{"revocations", backup::write_revocations, backup::read_revocations,
                                           backup::has_revocations},
           always("mqtt_rules", &backup::Manifest::mqtt_rules).only_if(backup::has_mqtt_rules),
-          always("invitations", &backup::Manifest::invitations).only_if(backup::has_invitations)};
+          always("invitations", &backup::Manifest::invitations).only_if(backup::has_invitations),
+          optional("link_sessions", &backup::Manifest::link_sessions)};
 
 }  // namespace sedge::codec
 

@@ -12,6 +12,7 @@
 #include "schema/access.h"
 #include "schema/ids.h"
 #include "schema/invitations.h"
+#include "schema/links.h"
 #include "schema/revocations.h"
 #include "schema/topics/topic_ancestors.h"
 
@@ -93,6 +94,7 @@ struct Manifest {
     std::vector<Revocation> revocations{};                          // of client certificates
     std::vector<std::pair<std::string, std::string>> mqtt_rules{};  // filters and topics
     std::vector<InvitationInfo> invitations{};
+    std::map<std::string, LinkMemory> link_sessions{};  // of the links that pull from MQTT brokers, by name
     bool operator==(const Manifest&) const = default;
 };
 

@@ -48,6 +48,7 @@ class RestoreRun {
     void restore_revocations();
     void restore_users();
     void restore_invitations();
+    void restore_link_sessions();
     void restore_mqtt(bool with_rules);
     void restore_retained_of_topics();
     void finish_topics();
@@ -217,6 +218,20 @@ void RestoreRun::restore_invitations() {
     }
 }
 
+void RestoreRun::restore_link_sessions() {
+    for (const auto& [name, memory] : manifest_.link_sessions) {
+        const Reply reply = mesh_.call({}, NoteLinkRequest{name, 0, memory});
+        const auto* noted = reply.status.ok() ? std::get_if<LinkResponse>(&reply.body) : nullptr;
+        if (noted != nullptr && noted->changed) {
+            report_.note("create the link '" + name + "' again: under this name it gets what its broker has queued");
+        } else if (!memory.subscribed_as.empty() &&
+                   (noted == nullptr || noted->link.memory.subscribed_as != memory.subscribed_as)) {
+            report_.note("the link '" + name + "' gets what its broker has queued only with --remote-client-id " +
+                         memory.subscribed_as);
+        }
+    }
+}
+
 // Adding a user that exists with the same settings succeeds.
 Status RestoreRun::restore_user(const UserInfo& user) {
     UserSettings settings{.quota = {user.quota.connections, user.quota.bytes_in, user.quota.bytes_out}};
@@ -312,7 +327,9 @@ int restore(const Context& context, const Arguments& given) {
     if (!report.has_problems() && arguments.includes_users()) run.restore_revocations();
     if (!report.has_problems()) run.restore_users();
     if (!report.has_problems() && arguments.includes_users()) run.restore_invitations();
-    if (!report.has_problems()) run.restore_mqtt(!given.as && given.topics.empty() && given.copies.empty());
+    const bool is_whole = !given.as && given.topics.empty() && given.copies.empty();
+    if (!report.has_problems()) run.restore_mqtt(is_whole);
+    if (!report.has_problems() && is_whole) run.restore_link_sessions();
     if (!report.has_problems() && !given.as && !given.topics.empty()) run.restore_retained_of_topics();
     if (!report.has_problems()) run.finish_topics();
     if (report.has_problems()) report.problem("the restore is unfinished; run the same command again to continue it");
