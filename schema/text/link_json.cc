@@ -45,6 +45,7 @@ Json definition_view(const LinkDefinition& link) {
             {"compression", link.compression},
             {"from_end", link.from_end},
             {"from_ms", time_or_null(link.from_ms)},
+            {"keep_alive_ms", time_or_null(link.keep_alive_ms)},
             {"paused", link.paused},
             {"remote_mesh_key", or_null(link.remote_mesh_key)},
             {"public_key", or_null(link.public_key)},

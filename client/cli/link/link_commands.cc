@@ -76,6 +76,11 @@ Result<NewLink> link_of(const LinkArguments& arguments) {
                         .compression = arguments.compression,
                         .paused = arguments.paused,
                         .keys = arguments.keys};
+    if (arguments.keep_alive) {
+        link.keep_alive_ms = parse_duration_ms(*arguments.keep_alive).value_or(0);
+        if (link.keep_alive_ms == 0)
+            return Status{ErrorCode::invalid_config, wrong_duration("--keep-alive", *arguments.keep_alive)};
+    }
     Status status = read_link_priorities(arguments.priorities, link);
     if (status.ok()) status = read_link_start(arguments.from, link);
     NewLink wanted{.definition = std::move(link), .replace = arguments.replace};

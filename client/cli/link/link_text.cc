@@ -104,6 +104,7 @@ void add_link_definition_lines(const LinkInfo& info, LinkLines& lines) {
     lines.emplace_back("rate limit", link.rate == 0 ? "-" : format_size_bytes(link.rate) + "/s");
     lines.emplace_back("priority", link_priority_text(link));
     lines.emplace_back("keep until sent", link.keep_until_sent ? "yes" : "no");
+    if (link.keep_alive_ms != 0) lines.emplace_back("keep-alive", format_duration_ms(link.keep_alive_ms));
     lines.emplace_back("compression", link.compression);
     if (link.public_key.empty()) return;
     lines.emplace_back("remote mesh key", link.remote_mesh_key);

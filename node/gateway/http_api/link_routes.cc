@@ -101,6 +101,8 @@ void create_link(ApiCall& call) {
     link.from_end = arguments.flag("from_end");
     link.from_ms = arguments.number("from_ms", 1, INT64_MAX).value_or(0);
     link.compression = arguments.choice("compression", {"zstd", "lz4", "none"});
+    link.keep_alive_ms =
+        arguments.number("keep_alive_ms", limits::kMinLinkKeepAliveMs, limits::kMaxLinkKeepAliveMs).value_or(0);
     link.paused = arguments.flag("paused");
     link.remote_mesh_key = arguments.text("remote_mesh_key").value_or("");
     link.public_key = arguments.text("public_key").value_or("");

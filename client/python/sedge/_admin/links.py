@@ -3,7 +3,7 @@
 from collections.abc import Iterable, Mapping
 from typing import Literal
 
-from .._arguments import check_choice, check_int, check_text, wrong_type
+from .._arguments import check_choice, check_int, check_seconds, check_text, wrong_type
 from .._filters import KeyFilters, check_key_filters
 from .._net.keys import KeyPath, load_keys
 from .._runtime.logs import log
@@ -32,6 +32,7 @@ class LinkOperations(AdminBase):
         keep_until_sent: bool = False,
         from_end: bool = False,
         from_ms: int | None = None,
+        keep_alive: float | None = None,
         compression: Literal["zstd", "lz4", "none"] = "zstd",
         paused: bool = False,
         remote_mesh_key: KeyPath | None = None,
@@ -59,7 +60,8 @@ class LinkOperations(AdminBase):
         `remote` is "host:port", `push` and `pull` are names or patterns, each one or a list. `rate` is in bytes per
         second. `remote_mesh_key` and `remote_identity` are the paths of key files for the far mesh. With `from_end`
         the link copies only what is written from now on, and with `from_ms` from that Unix time on. With
-        `keys`, which are filters as for a Consumer, it copies only the records that match.
+        `keys`, which are filters as for a Consumer, it copies only the records that match. An idle link tests its
+        line every `keep_alive` seconds.
 
         For another system `remote` begins with kafka://, kafkas://, mqtt:// or mqtts://, and for MQTT `pull` has topic
         filters. `remote_ca`, `remote_cert` and `remote_key` are the paths of files in PEM. `proxy` is
@@ -115,6 +117,8 @@ class LinkOperations(AdminBase):
             definition["from_end"] = True
         if from_ms is not None:
             definition["from_ms"] = max(check_int("from_ms", from_ms), 1)
+        if keep_alive is not None:
+            definition["keep_alive_ms"] = max(round(check_seconds("keep_alive", keep_alive) * 1000), 1)
         if options:
             definition["remote"] = options
         if invited:
