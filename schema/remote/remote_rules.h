@@ -13,6 +13,10 @@ namespace sedge {
 // "HOST:PORT" or "[IPv6]:PORT".
 bool is_link_endpoint(std::string_view endpoint);
 
+// LinkCredentials::ca may be this and an absolute path, for a bundle that is too large to store. Each node reads its
+// file.
+inline constexpr std::string_view kCaFilePrefix = "file:";
+
 // Each gives invalid_config, and repeats no secret.
 Status check_remote_options(const LinkDefinition& link);
 Status check_link_credentials(const LinkDefinition& link, const LinkCredentials& credentials);

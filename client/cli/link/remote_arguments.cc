@@ -2,6 +2,7 @@
 
 #include <array>
 #include <charconv>
+#include <filesystem>
 #include <tuple>
 
 #include "client/cli/command_builder.h"
@@ -9,6 +10,7 @@
 #include "client/cli/link/invitation_file.h"
 #include "client/cli/output/complaint.h"
 #include "schema/pem/pem_texts.h"
+#include "schema/remote/remote_rules.h"
 #include "schema/text/ascii.h"
 
 namespace sedge::cli {
@@ -84,7 +86,15 @@ Status read_credential_files(const RemoteArguments& arguments, LinkCredentials& 
         *pem = *text;
     }
     const Result<pem::Identity> identity = pem::load_identity(out);
-    return identity.ok() ? Status{} : identity.status();
+    if (!identity.ok()) return identity.status();
+    std::error_code error;
+    const std::filesystem::path bundle = std::filesystem::absolute(arguments.ca.value_or("-"), error);
+    if (out.ca.size() > limits::kMaxLinkCredentialBytes && std::filesystem::is_regular_file(bundle, error)) {
+        out.ca = std::string(kCaFilePrefix) + bundle.string();
+        complain("note: --remote-ca is too large to store, so each node that runs the link reads its own " +
+                 bundle.string());
+    }
+    return {};
 }
 
 Status read_invitation(const std::string& path, NewLink& link) {

@@ -142,6 +142,8 @@ Status LinkService::check_mesh(Now now) const {
 Status LinkService::check_level(const CreateLinkRequest& request) const {
     const LinkDefinition& link = request.link;
     if (link.keep_alive_ms != 0) return cluster_.check_level(kFeatureLevel4, "keep to a link's keep-alive");
+    if (request.credentials.ca.starts_with(kCaFilePrefix))
+        return cluster_.check_level(kFeatureLevel4, "read a link's CAs from a file");
     if (!link.keys.empty()) return cluster_.check_level_3("limit a link to some keys");
     if (is_extended(link))
         return cluster_.check_level_3("run a link to another system, through a proxy or with an invitation");

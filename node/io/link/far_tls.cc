@@ -3,15 +3,42 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
+#include <cstdlib>
+#include <filesystem>
 
+#include <unistd.h>
 #include <ctime>
 
 #include "node/io/config/certificate_dates.h"
 #include "schema/pem/pem_texts.h"
+#include "schema/remote/remote_rules.h"
 #include "schema/text/iso_time.h"
 
 namespace sedge::node {
 namespace {
+
+// A static program has the OpenSSL of the system that built it, which looks for CAs only in that system's place.
+void trust_system_cas(SSL_CTX& context) {
+    SSL_CTX_set_default_verify_paths(&context);
+    for (const char* variable : {X509_get_default_cert_file_env(), X509_get_default_cert_dir_env()}) {
+        if (secure_getenv(variable) != nullptr) return;
+    }
+    if (::access(X509_get_default_cert_file(), R_OK) == 0) return;
+    for (const char* bundle : {"/etc/ssl/certs/ca-certificates.crt", "/etc/ssl/cert.pem",
+                               "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem"}) {
+        if (SSL_CTX_load_verify_file(&context, bundle) == 1) break;
+    }
+    SSL_CTX_load_verify_dir(&context, "/etc/ssl/certs");
+    ERR_clear_error();
+}
+
+Status trust_bundle(SSL_CTX& context, const std::string& path) {
+    std::error_code error;
+    if (std::filesystem::is_regular_file(path, error) && SSL_CTX_load_verify_file(&context, path.c_str()) == 1)
+        return {};
+    ERR_clear_error();
+    return {ErrorCode::invalid_config, "this node cannot read the CAs in " + path + ", which --remote-ca names"};
+}
 
 LinkStall verification_stall(long result, const std::string& endpoint, bool has_ca) {
     const std::string cause =
@@ -36,9 +63,15 @@ Status FarTls::load() {
     verify_peers_by_floor(*context);
     // A user may name an intermediate CA, or the far side's own certificate.
     X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context.get()), X509_V_FLAG_PARTIAL_CHAIN);
-    const Result<pem::Identity> loaded = pem::load_identity(credentials_);
+    LinkCredentials texts = credentials_;
+    if (texts.ca.empty()) trust_system_cas(*context);
+    if (texts.ca.starts_with(kCaFilePrefix)) {
+        if (Status status = trust_bundle(*context, texts.ca.substr(kCaFilePrefix.size())); !status.ok()) return status;
+        texts.ca.clear();
+    }
+    const Result<pem::Identity> loaded = pem::load_identity(texts);
     if (!loaded.ok()) return loaded.status();
-    bool is_set = !loaded->ca.empty() || SSL_CTX_set_default_verify_paths(context.get()) == 1;
+    bool is_set = true;
     for (const pem::Certificate& each : loaded->ca)
         is_set = is_set && X509_STORE_add_cert(SSL_CTX_get_cert_store(context.get()), each.get()) == 1;
     for (const pem::Certificate& each : loaded->chain) {

@@ -92,6 +92,8 @@ def read_certificates(ca: KeyPath | None, certificate: KeyPath | None, key: KeyP
         texts[name] = read_text(argument, path)
         if f"{mark}-----" not in texts[name]:
             raise KeyFileError(f"{argument}= needs a file in PEM, with a line that ends in {mark}-----")
+    if ca is not None and len(texts["ca"]) > 24 << 10:  # too large to store, so each node reads its own
+        texts["ca"] = "file:" + os.path.abspath(ca)
     return texts
 
 
