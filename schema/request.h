@@ -26,6 +26,7 @@
 #include "schema/key_condition.h"
 #include "schema/last_values.h"
 #include "schema/limits.h"
+#include "schema/link_checks.h"
 #include "schema/links.h"
 #include "schema/many_partitions.h"
 #include "schema/mqtt_retained.h"
@@ -233,7 +234,7 @@ using RequestBody =
                  DeleteLinkRequest, ListLinksRequest, OriginCursorsRequest, RevokeUserRequest, ListRevocationsRequest,
                  OriginHistoryRequest, AddMqttRuleRequest, RemoveMqttRuleRequest, ListMqttRulesRequest, GetKeyRequest,
                  CreateInvitationRequest, DeleteInvitationRequest, ListInvitationsRequest, EnrolRequest, FindMqttTopicRequest,
-                 ReadMqttRetainedRequest, NoteLinkRequest>;
+                 ReadMqttRetainedRequest, NoteLinkRequest, WatchTopicsRequest>;
 
 struct Request {
     std::uint64_t correlation_id = 0;

@@ -19,6 +19,7 @@
 #include "schema/ids.h"
 #include "schema/invitations.h"
 #include "schema/last_values.h"
+#include "schema/link_checks.h"
 #include "schema/links.h"
 #include "schema/many_partitions.h"
 #include "schema/mqtt_retained.h"
@@ -238,7 +239,7 @@ using ResponseBody = std::variant<HelloResponse, MetadataResponse, TopicResponse
                                   ProduceManyResponse, FetchManyResponse, CompactResponse, TransactionResponse, ListTransactionsResponse,
                                   JoinGroupResponse, SyncGroupResponse, LinkResponse, ListLinksResponse, OriginCursorsResponse,
                                   RevocationsResponse, OriginHistoryResponse, MqttRulesResponse, GetKeyResponse, InvitationsResponse,
-                                  FindMqttTopicResponse, MqttRetainedResponse>;
+                                  FindMqttTopicResponse, MqttRetainedResponse, WatchTopicsResponse>;
 
 struct Response {
     std::uint64_t correlation_id = 0;

@@ -199,6 +199,7 @@ struct Broker::Parts {
 
     // --- Links to other meshes ---
     Links links{context, responder, writes, cluster, voters, users, peers, forwarder, sent, own_requests};
+    TopicWatches watches{context, responder, cluster, authorizer, describer};
     Invitations invitations{context, responder, writes,       cluster,
                             voters,  users,     user_service, {mqtt_rules, links.directory(), own_requests}};
 
@@ -218,12 +219,12 @@ struct Broker::Parts {
                                         {fencing, replicas, applier, user_applier, revocations, balancer, stale_topics,
                                          quorum, links, mqtt_rules, invitations}};
     RequestDispatcher requests{
-        context, responder, authorizer, client_facts, router, {recovery,     topics,       moves,        produce,
-                                                               fetch,        metadata,     groups,       health,
-                                                               user_service, diagnostics,  balancer,     quorum,
-                                                               purges,       compactions,  produce_many, fetch_many,
-                                                               links,        mqtt_rules,   get_key,      invitations,
-                                                               write_fences, mqtt_messages}};
+        context, responder, authorizer, client_facts, router, {recovery,     topics,        moves,        produce,
+                                                               fetch,        metadata,      groups,       health,
+                                                               user_service, diagnostics,   balancer,     quorum,
+                                                               purges,       compactions,   produce_many, fetch_many,
+                                                               links,        mqtt_rules,    get_key,      invitations,
+                                                               write_fences, mqtt_messages, watches}};
     PeerDispatcher peer_messages{
         context,
         notes,
@@ -235,13 +236,13 @@ struct Broker::Parts {
 
     // Every Part, in the order in which they start and tick.
     const std::vector<Part*> in_order{
-        &gossiper,     &cluster,        &voters,        &applier,     &collector,   &stale_topics,  &quorum,
-        &stream,       &replicas,       &listing,       &fencing,     &forwarder,   &proposer,      &topics,
-        &user_applier, &revocations,    &user_proposer, &access_log,  &recovery,    &group_log,     &transactions,
-        &balancer,     &links,          &health,        &integrity,   &monitor,     &limits,        &fetch,
-        &fetch_many,   &retention,      &purges,        &compactor,   &compactions, &reclaimer,     &mqtt_rules,
-        &key_indexes,  &key_conditions, &key_lookups,   &key_settler, &link_cycles, &voter_lookups, &get_key,
-        &tombstones,   &invitations,    &stray_keys,    &own_requests};
+        &gossiper,     &cluster,        &voters,        &applier,      &collector,   &stale_topics,  &quorum,
+        &stream,       &replicas,       &listing,       &fencing,      &forwarder,   &proposer,      &topics,
+        &user_applier, &revocations,    &user_proposer, &access_log,   &recovery,    &group_log,     &transactions,
+        &balancer,     &links,          &health,        &integrity,    &monitor,     &limits,        &fetch,
+        &fetch_many,   &retention,      &purges,        &compactor,    &compactions, &reclaimer,     &mqtt_rules,
+        &key_indexes,  &key_conditions, &key_lookups,   &key_settler,  &link_cycles, &voter_lookups, &get_key,
+        &tombstones,   &invitations,    &stray_keys,    &own_requests, &watches};
 };
 
 }  // namespace sedge::node

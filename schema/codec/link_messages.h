@@ -14,6 +14,7 @@ inline constexpr std::array kLinkApis{
     api<ListLinksRequest, ListLinksResponse>("list_links").since(2).read_only(),
     api<OriginCursorsRequest, OriginCursorsResponse>("origin_cursors").since(2).at_leader().read_only(),
     api<OriginHistoryRequest, OriginHistoryResponse>("origin_history").since(2).at_leader().read_only(),
+    api<WatchTopicsRequest, WatchTopicsResponse>("watch_topics").since(2).read_only(),
 };
 
 template <>
@@ -192,5 +193,14 @@ template <>
 inline constexpr auto kFields<OriginHistoryResponse> =
     Table{required("cursors", &OriginHistoryResponse::cursors), optional("relayed", &OriginHistoryResponse::relayed),
           optional("has_copies", &OriginHistoryResponse::has_copies)};
+
+template <>
+inline constexpr auto kFields<WatchTopicsRequest> =
+    Table{optional("topics", &WatchTopicsRequest::topics)
+              .must_be("at most 32 names", has_at_most<limits::kMaxWatchedTopics, std::vector<std::string>>),
+          optional("state", &WatchTopicsRequest::state), optional("max_wait_ms", &WatchTopicsRequest::max_wait_ms)};
+
+template <>
+inline constexpr auto kFields<WatchTopicsResponse> = Table{required("state", &WatchTopicsResponse::state)};
 
 }  // namespace sedge::codec

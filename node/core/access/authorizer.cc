@@ -103,7 +103,7 @@ class MissingPermission {
     // The responses to these show only what the sender may see.
     Missing operator()(const OneOf<HelloRequest, MetadataRequest, ClusterInfoRequest, ClusterHealthRequest,
                                    ListGroupsRequest, ListMovesRequest, ListTransactionsRequest, FindMqttTopicRequest,
-                                   ReadMqttRetainedRequest> auto& /*request*/) const {
+                                   ReadMqttRetainedRequest, WatchTopicsRequest> auto& /*request*/) const {
         return std::nullopt;
     }
 

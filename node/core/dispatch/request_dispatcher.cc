@@ -72,6 +72,31 @@ void RequestDispatcher::serve_list_offsets(Now now, const ConnectionId& from, st
     to_.fetch.on_list_offsets(now, from, correlation_id, request);
 }
 
+auto RequestDispatcher::link_handlers(const Now& now, const ConnectionId& from, const std::uint64_t& id) {
+    return Overloaded{
+        [&](const OriginCursorsRequest& body) {
+            if (admit_other(from, id)) respond_or_reject(responder_, from, id, to_.produce.origin_cursors(body));
+        },
+        [&](const OriginHistoryRequest& body) {
+            if (admit_other(from, id))
+                respond_or_reject(responder_, from, id, to_.produce.origin_history(from.stamp, body));
+        },
+        [&](const OneOf<CreateLinkRequest, AlterLinkRequest, DeleteLinkRequest, NoteLinkRequest> auto& body) {
+            if (admit_admin(from, id)) to_.links.edits().on_request(now, from, id, body);
+        },
+        [&](const OneOf<CreateInvitationRequest, DeleteInvitationRequest, ListInvitationsRequest, EnrolRequest> auto&
+                body) {
+            if (admit_admin(from, id)) to_.invitations.on_request(now, from, id, body);
+        },
+        [&](const ListLinksRequest& body) {
+            if (admit_other(from, id)) to_.links.survey().on_list(now, from, id, body);
+        },
+        [&](const WatchTopicsRequest& body) {
+            if (admit_other(from, id)) to_.watches.on_request(now, from, id, body);
+        },
+    };
+}
+
 // ProduceService admits its requests itself, because with acks=0 not even an error gets a response.
 // A fetch that the client's allowance does not cover waits in FetchService.
 void RequestDispatcher::serve(Now now, const ConnectionId& from, const Request& request, InboundMessage& message) {
@@ -146,13 +171,6 @@ void RequestDispatcher::serve(Now now, const ConnectionId& from, const Request& 
         [&](const CompactRequest& body) {
             if (admit_admin(from, id)) to_.compactions.on_compact(now, from, id, body);
         },
-        [&](const OriginCursorsRequest& body) {
-            if (admit_other(from, id)) respond_or_reject(responder_, from, id, to_.produce.origin_cursors(body));
-        },
-        [&](const OriginHistoryRequest& body) {
-            if (admit_other(from, id))
-                respond_or_reject(responder_, from, id, to_.produce.origin_history(from.stamp, body));
-        },
         [&](const OneOf<AddMqttRuleRequest, RemoveMqttRuleRequest> auto& body) {
             if (admit_admin(from, id)) to_.mqtt_rules.on_request(now, from, id, body);
         },
@@ -162,16 +180,7 @@ void RequestDispatcher::serve(Now now, const ConnectionId& from, const Request& 
         [&](const ListMqttRulesRequest& body) {
             if (admit_other(from, id)) to_.mqtt_rules.on_request(now, from, id, body);
         },
-        [&](const OneOf<CreateLinkRequest, AlterLinkRequest, DeleteLinkRequest, NoteLinkRequest> auto& body) {
-            if (admit_admin(from, id)) to_.links.edits().on_request(now, from, id, body);
-        },
-        [&](const OneOf<CreateInvitationRequest, DeleteInvitationRequest, ListInvitationsRequest, EnrolRequest> auto&
-                body) {
-            if (admit_admin(from, id)) to_.invitations.on_request(now, from, id, body);
-        },
-        [&](const ListLinksRequest& body) {
-            if (admit_other(from, id)) to_.links.survey().on_list(now, from, id, body);
-        },
+        link_handlers(now, from, id),
     };
     std::visit(handlers, request.body);
 }

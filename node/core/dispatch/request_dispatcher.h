@@ -15,6 +15,7 @@
 #include "node/core/health/health_service.h"
 #include "node/core/invitations/invitations.h"
 #include "node/core/links/links.h"
+#include "node/core/links/topic_watches.h"
 #include "node/core/replication/election/unclean_recovery.h"
 #include "node/core/requests/client_facts.h"
 #include "node/core/requests/fetch_service.h"
@@ -56,6 +57,7 @@ struct RequestReceivers {
     Invitations& invitations;
     WriteFences& fences;
     MqttMessageService& mqtt_messages;
+    TopicWatches& watches;
 };
 
 class RequestDispatcher {
@@ -85,6 +87,8 @@ class RequestDispatcher {
     void reject_undecodable(const ConnectionId& from, const RequestError& error);
     void route_or_serve(Now now, const ConnectionId& from, const Request& request, InboundMessage& message);
     void serve(Now now, const ConnectionId& from, const Request& request, InboundMessage& message);
+    // The handlers of the requests that links make, and of those about links. They refer to the arguments.
+    auto link_handlers(const Now& now, const ConnectionId& from, const std::uint64_t& id);
     void serve_list_offsets(Now now, const ConnectionId& from, std::uint64_t correlation_id,
                             const ListOffsetsRequest& request);
     // Each of these includes the one before it, and rejects the request if it returns false.

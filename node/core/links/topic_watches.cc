@@ -1,0 +1,75 @@
+#include "node/core/links/topic_watches.h"
+
+#include <algorithm>
+
+#include "node/core/base/set_digest.h"
+
+namespace sedge::node {
+namespace {
+
+constexpr std::uint64_t kLookAtWatchesMs = 3'000;
+
+}  // namespace
+
+std::uint64_t TopicWatches::state_of(const Topic& topic) {
+    const auto [known, is_new] = states_.try_emplace(topic.description.id);
+    if (!is_new) return known->second;
+    SetDigest digest;
+    for (const PartitionInfo& each : describer_.placement(topic).partitions) {
+        // A partition without replicas begins an epoch with each start of its node.
+        const Member* leader = each.leader ? cluster_.member(*each.leader) : nullptr;
+        digest.add({}, {source_tag(topic.description.id, each.partition), each.epoch.value,
+                        leader == nullptr ? 0 : leader->facts.start_nonce});
+    }
+    return known->second = digest.value();
+}
+
+std::uint64_t TopicWatches::state_of(const Watch& watch) {
+    std::uint64_t sum = 0;
+    const auto add = [&](std::string_view name) {
+        const Topic* topic = catalogue_.find(name);
+        if (topic != nullptr && authorizer_.may_see(watch.from, ResourceKind::topic, name)) sum += state_of(*topic);
+    };
+    std::ranges::for_each(watch.request.topics, add);
+    if (watch.request.topics.empty()) {
+        for (const auto& [name, topic] : catalogue_.topics()) add(name);
+    }
+    return sum | 1U;
+}
+
+void TopicWatches::on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id,
+                              const WatchTopicsRequest& request) {
+    for (const std::string& each : request.topics) {
+        if (Status status = check_topic_name(each); !status.ok())
+            return responder_.reject(from, correlation_id, std::move(status));
+    }
+    Watch watch{from, correlation_id, now.monotonic_ms + std::min(request.max_wait_ms, limits::kMaxWatchWaitMs),
+                request};
+    states_.clear();
+    if (const std::uint64_t state = state_of(watch); state != request.state || request.max_wait_ms == 0)
+        return responder_.respond(from, correlation_id, WatchTopicsResponse{state});
+    if (!responder_.accounts().begin_wait(from))
+        return responder_.reject(from, correlation_id, {ErrorCode::busy, "too many requests wait; try again"});
+    due_ms_ = std::min({due_ms_, watch.deadline_ms, look_ms_});
+    watches_.push_back(std::move(watch));
+}
+
+void TopicWatches::on_tick(Now now) {
+    if (now.monotonic_ms < next_tick_ms()) return;
+    const bool looks = now.monotonic_ms >= look_ms_ || has_news();
+    seen_changes_ = catalogue_.changes();
+    if (looks) look_ms_ = now.monotonic_ms + kLookAtWatchesMs;
+    states_.clear();
+    due_ms_ = UINT64_MAX;
+    watches_.remove_if([&](const Watch& each) {
+        if (now.monotonic_ms < each.deadline_ms && (!looks || state_of(each) == each.request.state)) {
+            due_ms_ = std::min({due_ms_, each.deadline_ms, look_ms_});
+            return false;
+        }
+        responder_.accounts().end_wait(each.from);
+        responder_.respond(each.from, each.correlation_id, WatchTopicsResponse{state_of(each)});
+        return true;
+    });
+}
+
+}  // namespace sedge::node
