@@ -4,8 +4,8 @@
 #include <cassert>
 #include <utility>
 
-#include "node/core/keys/write_rank.h"
 #include "schema/batch/batch_assembly.h"
+#include "schema/keys/write_rank.h"
 #include "schema/topics/shipped_source.h"
 
 namespace sedge::node {

@@ -14,23 +14,6 @@ namespace {
 constexpr std::uint64_t kLookEveryMs = 10, kSettleRetryMs = 200;
 constexpr std::size_t kWinnerReadBytes = 256U << 10U;
 
-// The record again, in a batch of its own, with its rank in a header. Empty if that is too large for the topic.
-Buffer repeat_of(const RecordView& record, const WriteRank& rank, std::uint64_t max_batch_bytes) {
-    const std::string version = version_header_for(rank, record);
-    std::vector<RecordHeader> headers = record.headers;
-    // Kafka's encoding allows any bytes in a header's name; the native one does not.
-    std::erase_if(
-        headers, [](const RecordHeader& each) { return each.name == kVersionHeader || !is_utf8(as_bytes(each.name)); });
-    headers.push_back({kVersionHeader, as_bytes(version)});
-    for (const Codec codec : {Codec::none, Codec::zstd}) {
-        BatchBuilder builder(codec);
-        builder.add(record.timestamp_ms, record.key, record.value, headers);
-        if (builder.size_bytes() > limits::kMaxRecordBytes || headers.size() > limits::kMaxVersion2Headers) break;
-        if (Buffer batch = builder.finish(); batch.size() <= max_batch_bytes) return batch;
-    }
-    return {};
-}
-
 std::set<std::string, std::less<>> keys_in(const std::vector<SharedBytes>& frames, Offset from, Offset end) {
     std::set<std::string, std::less<>> keys;
     for_each_keyed_record(frames, from, end,

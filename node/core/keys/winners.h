@@ -16,7 +16,7 @@
 
 #include "node/core/keys/key_map.h"
 #include "node/core/keys/record_walk.h"
-#include "node/core/keys/write_rank.h"
+#include "schema/keys/write_rank.h"
 
 namespace sedge::node {
 

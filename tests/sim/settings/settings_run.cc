@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "node/core/keys/write_rank.h"
+#include "schema/keys/write_rank.h"
 #include "schema/topics/partitioner.h"
 #include "tests/sim/link/linked_sites.h"
 #include "tests/sim/violation.h"
@@ -311,7 +311,7 @@ std::string SettingsRun::missing_write() {
     for (Site* site : sites_) {
         std::set<std::string> missing = acknowledged_;
         const auto take = [&](Offset /*offset*/, const RecordView& record) {
-            const bool is_repeat = node::stated_rank(record).has_value();
+            const bool is_repeat = stated_rank(record).has_value();
             if (is_repeat) time_.mark("repeated winners");
             if (!is_repeat) missing.erase(std::string(as_text(record.value.value_or(ByteView()))));
             return true;

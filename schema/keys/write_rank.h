@@ -12,9 +12,9 @@
 
 #include "schema/record_batch.h"
 
-namespace sedge::node {
+namespace sedge {
 
-inline constexpr std::string_view kVersionHeader = "sedge.version";
+inline constexpr std::string_view kRankHeader = "sedge.version";
 
 struct WriteRank {
     // A timestamp counts up to half of this, which leaves room to outrank it.
@@ -28,10 +28,13 @@ struct WriteRank {
 
 std::uint64_t mesh_tag(std::string_view mesh_id);
 
-// The value of kVersionHeader for a repeat of this record.
+// The value of kRankHeader for a repeat of this record.
 std::string version_header_for(const WriteRank& rank, const RecordView& record);
 // nullopt unless the record is a repeat. The header holds a checksum of the key and the value, so a program that copies
 // all headers into its next write makes an ordinary record.
 std::optional<WriteRank> stated_rank(const RecordView& record);
 
-}  // namespace sedge::node
+// The record again, in a batch of its own, with its rank in a header. Empty if that is too large for the topic.
+Buffer repeat_of(const RecordView& record, const WriteRank& rank, std::uint64_t max_batch_bytes);
+
+}  // namespace sedge

@@ -1,13 +1,15 @@
-#include "node/core/keys/write_rank.h"
+#include "schema/keys/write_rank.h"
 
 #include <algorithm>
 #include <array>
 #include <charconv>
 
-#include "node/core/access/member_owner.h"
 #include "schema/batch/crc32c.h"
+#include "schema/limits.h"
+#include "schema/util/owner_hash.h"
+#include "schema/util/utf8.h"
 
-namespace sedge::node {
+namespace sedge {
 namespace {
 
 std::uint32_t content_checksum(const RecordView& record) {
@@ -25,7 +27,7 @@ std::string version_header_for(const WriteRank& rank, const RecordView& record) 
 }
 
 std::optional<WriteRank> stated_rank(const RecordView& record) {
-    const auto header = std::ranges::find(record.headers, kVersionHeader, &RecordHeader::name);
+    const auto header = std::ranges::find(record.headers, kRankHeader, &RecordHeader::name);
     if (header == record.headers.end()) return std::nullopt;
     const std::string_view text = as_text(header->value);
     std::string_view rest = text;
@@ -41,4 +43,20 @@ std::optional<WriteRank> stated_rank(const RecordView& record) {
     return rank;
 }
 
-}  // namespace sedge::node
+Buffer repeat_of(const RecordView& record, const WriteRank& rank, std::uint64_t max_batch_bytes) {
+    const std::string version = version_header_for(rank, record);
+    std::vector<RecordHeader> headers = record.headers;
+    // Kafka's encoding allows any bytes in a header's name; the native one does not.
+    std::erase_if(headers,
+                  [](const RecordHeader& each) { return each.name == kRankHeader || !is_utf8(as_bytes(each.name)); });
+    headers.push_back({kRankHeader, as_bytes(version)});
+    for (const Codec codec : {Codec::none, Codec::zstd}) {
+        BatchBuilder builder(codec);
+        builder.add(record.timestamp_ms, record.key, record.value, headers);
+        if (builder.size_bytes() > limits::kMaxRecordBytes || headers.size() > limits::kMaxVersion2Headers) break;
+        if (Buffer batch = builder.finish(); batch.size() <= max_batch_bytes) return batch;
+    }
+    return {};
+}
+
+}  // namespace sedge
