@@ -15,6 +15,7 @@ namespace sedge {
 namespace limits {
 inline constexpr std::size_t kMaxWatchedTopics = 32;
 inline constexpr std::uint32_t kMaxWatchWaitMs = 600'000;
+inline constexpr std::size_t kMaxDigestBuckets = 1'024;
 }  // namespace limits
 
 // "watch_topics": responds when the topics' state differs from `state`, or after `max_wait_ms`. The state changes
@@ -27,6 +28,28 @@ struct WatchTopicsRequest {
 
 struct WatchTopicsResponse {
     std::uint64_t state = 0;
+};
+
+// "digest_keys": hashes of the last values of a compacted topic, in buckets by their keys. Deleted keys do not count.
+struct DigestKeysRequest {
+    std::string topic;
+    std::vector<std::string> keys{}, within{};  // a key must match a filter of each list that has any
+    std::uint32_t buckets = 1;
+    std::vector<std::uint64_t> other{};  // another topic's digests, to list the keys of the buckets that differ
+};
+
+struct KeyDigest {
+    Buffer key{};
+    std::uint64_t digest = 0;
+};
+
+struct DigestKeysResponse {
+    std::vector<std::uint64_t> digests{};  // each is the sum of its keys' digests
+    std::uint64_t ends = 0;                // the sum of the partitions' ends that they hold for
+    std::vector<std::string> permitted{};  // the keys that the user may read, if not all
+    bool has_forgotten = false;            // a key without any record may have been deleted
+    std::vector<KeyDigest> listed{};       // in the order of their keys
+    bool more = false;                     // the list is cut
 };
 
 }  // namespace sedge

@@ -192,6 +192,7 @@ struct LinkStatus {
     std::vector<LinkTopicStatus> topics{};
     std::string delivery{};          // for a person: what a link to another system promises; empty until that is known
     std::uint64_t dead_letters = 0;  // records that went to the dead-letter topic
+    std::string divergence{};        // for a person: how the last values of the two sides differ; empty if they do not
     bool operator==(const LinkStatus&) const = default;
 };
 

@@ -234,7 +234,7 @@ using RequestBody =
                  DeleteLinkRequest, ListLinksRequest, OriginCursorsRequest, RevokeUserRequest, ListRevocationsRequest,
                  OriginHistoryRequest, AddMqttRuleRequest, RemoveMqttRuleRequest, ListMqttRulesRequest, GetKeyRequest,
                  CreateInvitationRequest, DeleteInvitationRequest, ListInvitationsRequest, EnrolRequest, FindMqttTopicRequest,
-                 ReadMqttRetainedRequest, NoteLinkRequest, WatchTopicsRequest>;
+                 ReadMqttRetainedRequest, NoteLinkRequest, WatchTopicsRequest, DigestKeysRequest>;
 
 struct Request {
     std::uint64_t correlation_id = 0;

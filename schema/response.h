@@ -239,7 +239,7 @@ using ResponseBody = std::variant<HelloResponse, MetadataResponse, TopicResponse
                                   ProduceManyResponse, FetchManyResponse, CompactResponse, TransactionResponse, ListTransactionsResponse,
                                   JoinGroupResponse, SyncGroupResponse, LinkResponse, ListLinksResponse, OriginCursorsResponse,
                                   RevocationsResponse, OriginHistoryResponse, MqttRulesResponse, GetKeyResponse, InvitationsResponse,
-                                  FindMqttTopicResponse, MqttRetainedResponse, WatchTopicsResponse>;
+                                  FindMqttTopicResponse, MqttRetainedResponse, WatchTopicsResponse, DigestKeysResponse>;
 
 struct Response {
     std::uint64_t correlation_id = 0;

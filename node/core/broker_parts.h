@@ -200,6 +200,7 @@ struct Broker::Parts {
     // --- Links to other meshes ---
     Links links{context, responder, writes, cluster, voters, users, peers, forwarder, sent, own_requests};
     TopicWatches watches{context, responder, cluster, authorizer, describer};
+    KeyDigests digests{responder, authorizer, own_requests};
     Invitations invitations{context, responder, writes,       cluster,
                             voters,  users,     user_service, {mqtt_rules, links.directory(), own_requests}};
 
@@ -224,7 +225,7 @@ struct Broker::Parts {
                                                                user_service, diagnostics,   balancer,     quorum,
                                                                purges,       compactions,   produce_many, fetch_many,
                                                                links,        mqtt_rules,    get_key,      invitations,
-                                                               write_fences, mqtt_messages, watches}};
+                                                               write_fences, mqtt_messages, watches,      digests}};
     PeerDispatcher peer_messages{
         context,
         notes,

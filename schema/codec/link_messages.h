@@ -15,6 +15,7 @@ inline constexpr std::array kLinkApis{
     api<OriginCursorsRequest, OriginCursorsResponse>("origin_cursors").since(2).at_leader().read_only(),
     api<OriginHistoryRequest, OriginHistoryResponse>("origin_history").since(2).at_leader().read_only(),
     api<WatchTopicsRequest, WatchTopicsResponse>("watch_topics").since(2).read_only(),
+    api<DigestKeysRequest, DigestKeysResponse>("digest_keys").since(2).read_only(),
 };
 
 template <>
@@ -122,7 +123,8 @@ inline constexpr auto kFields<LinkStatus> = Table{required("id", &LinkStatus::id
                                                   optional("gaps", &LinkStatus::gaps),
                                                   optional("topics", &LinkStatus::topics),
                                                   optional("delivery", &LinkStatus::delivery),
-                                                  optional("dead_letters", &LinkStatus::dead_letters)};
+                                                  optional("dead_letters", &LinkStatus::dead_letters),
+                                                  optional("divergence", &LinkStatus::divergence)};
 
 template <>
 inline constexpr auto kFields<CreateLinkRequest> =
@@ -202,5 +204,22 @@ inline constexpr auto kFields<WatchTopicsRequest> =
 
 template <>
 inline constexpr auto kFields<WatchTopicsResponse> = Table{required("state", &WatchTopicsResponse::state)};
+
+template <>
+inline constexpr auto kFields<DigestKeysRequest> =
+    Table{required("topic", &DigestKeysRequest::topic), optional("keys", &DigestKeysRequest::keys),
+          optional("within", &DigestKeysRequest::within), optional("buckets", &DigestKeysRequest::buckets),
+          optional("other", &DigestKeysRequest::other)};
+
+template <>
+inline constexpr auto kColumns<KeyDigest> = Table{&KeyDigest::key, &KeyDigest::digest};
+
+template <>
+inline constexpr auto kFields<DigestKeysResponse> = Table{required("digests", &DigestKeysResponse::digests),
+                                                          required("ends", &DigestKeysResponse::ends),
+                                                          optional("permitted", &DigestKeysResponse::permitted),
+                                                          optional("has_forgotten", &DigestKeysResponse::has_forgotten),
+                                                          optional("listed", &DigestKeysResponse::listed),
+                                                          optional("more", &DigestKeysResponse::more)};
 
 }  // namespace sedge::codec

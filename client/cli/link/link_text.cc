@@ -70,6 +70,7 @@ LinkLines link_status_lines(const LinkInfo& info, std::uint64_t now_ms) {
                                        " records were dropped before they were copied" +
                                        (last_ms == 0 ? "" : ", the last " + time_since(last_ms, now_ms) + " ago"));
     }
+    if (!status.divergence.empty()) lines.emplace_back("diverged", status.divergence);
     if (status.dead_letters > 0) lines.emplace_back("dead letters", std::to_string(status.dead_letters));
     lines.emplace_back("last contact",
                        status.last_contact_ms == 0 ? "-" : time_since(status.last_contact_ms, now_ms) + " ago");

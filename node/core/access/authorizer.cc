@@ -22,7 +22,7 @@ class MissingPermission {
     MissingPermission(const Authorizer& authorizer, const ConnectionId& from) : authorizer_(authorizer), from_(from) {}
 
     Missing operator()(const ProduceRequest& request) const { return on_topic(Operation::write, request.topic); }
-    Missing operator()(const OneOf<FetchRequest, GetKeyRequest> auto& request) const {
+    Missing operator()(const OneOf<FetchRequest, GetKeyRequest, DigestKeysRequest> auto& request) const {
         return on_topic(Operation::read, request.topic);
     }
     Missing operator()(const DescribeTopicRequest& request) const { return on_topic(request.operation, request.topic); }

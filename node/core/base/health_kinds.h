@@ -111,6 +111,7 @@ inline constexpr std::array kRows{
     HealthRow{"mqtt_moved_during_upgrade", Severity::notice, Witness::node, Names::nothing, false, kFeatureLevel4},
     // Links
     HealthRow{"link_stalled", Severity::problem, Witness::mesh, Names::any_topic},
+    HealthRow{"link_diverged", Severity::problem, Witness::mesh, Names::any_topic},
     HealthRow{"link_gap", Severity::notice, Witness::mesh, Names::any_topic},
     HealthRow{"copy_gap", Severity::notice, Witness::node, Names::sources},
     HealthRow{"copy_cloned", Severity::problem, Witness::node, Names::sources},

@@ -91,6 +91,9 @@ auto RequestDispatcher::link_handlers(const Now& now, const ConnectionId& from, 
         [&](const ListLinksRequest& body) {
             if (admit_other(from, id)) to_.links.survey().on_list(now, from, id, body);
         },
+        [&](const DigestKeysRequest& body) {
+            if (admit_other(from, id)) to_.digests.on_request(now, from, id, body);
+        },
         [&](const WatchTopicsRequest& body) {
             if (admit_other(from, id)) to_.watches.on_request(now, from, id, body);
         },

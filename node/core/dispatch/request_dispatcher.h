@@ -14,6 +14,7 @@
 #include "node/core/health/diagnostics_service.h"
 #include "node/core/health/health_service.h"
 #include "node/core/invitations/invitations.h"
+#include "node/core/links/key_digests.h"
 #include "node/core/links/links.h"
 #include "node/core/links/topic_watches.h"
 #include "node/core/replication/election/unclean_recovery.h"
@@ -58,6 +59,7 @@ struct RequestReceivers {
     WriteFences& fences;
     MqttMessageService& mqtt_messages;
     TopicWatches& watches;
+    KeyDigests& digests;
 };
 
 class RequestDispatcher {

@@ -101,6 +101,8 @@ std::vector<PermissionRow> permission_rows() {
         {NoteLinkRequest{"hub", 1}, "a", unknown_link},
         {ListLinksRequest{}, "apnM"},
         {OriginHistoryRequest{"plant.t"}, "apnwmM", ok, true},
+        {WatchTopicsRequest{{"plant.t"}}, kValidPrincipals},
+        {DigestKeysRequest{.topic = "plant.t", .buckets = 0}, "apnrmcCM", bad_request},
         // MQTT's rules.
         {AddMqttRuleRequest{"a/#/b", "t"}, "a", invalid_config},
         {RemoveMqttRuleRequest{"a"}, "a"},
