@@ -23,9 +23,11 @@ struct RemoteProfile {
     std::size_t max_filters_per_packet = 64;
     std::size_t max_in_flight = 4'096;
     std::size_t max_client_id_bytes = limits::kMaxRemoteTextBytes;
-    std::string_view mqtt_version{};  // the only one
-    std::string_view alpn_of_443{};   // what TLS must name on port 443
-    bool has_device_topics = false;   // a device may publish only under devices/ID/messages/events/
+    std::string_view mqtt_version{};      // the only one
+    std::string_view alpn_of_443{};       // what TLS must name on port 443
+    std::uint32_t retained_pause_ms = 0;  // between two retained messages of one topic
+    std::uint32_t connect_pause_ms = 0;   // between two connections of one client id
+    bool has_device_topics = false;       // a device may publish only under devices/ID/messages/events/
     // Kafka:
     bool has_transactions = true, takes_compression = true;
     std::string_view user{};  // that goes with the password
@@ -42,7 +44,9 @@ inline constexpr auto kRemoteProfiles = std::to_array<RemoteProfile>({
      .max_filters_per_packet = 8,
      .max_in_flight = 100,
      .max_client_id_bytes = 128,
-     .alpn_of_443 = "x-amzn-mqtt-ca"},
+     .alpn_of_443 = "x-amzn-mqtt-ca",
+     .retained_pause_ms = 1'100,
+     .connect_pause_ms = 1'100},
     {.name = "azure-iot",
      .kind = RemoteKind::mqtt,
      .max_message_bytes = 256U << 10U,
