@@ -21,6 +21,15 @@ constexpr std::size_t kMaxExpectedRatio = 64;
 // directions would exchange them for ever.
 constexpr std::uint64_t kMinSkippedForStep = 2;
 
+// A receiver takes a named piece for all records of its range, or for all with its keys, and refuses those on other
+// routes.
+void limit_to_keys(BatchOrigin& origin, std::string_view keys, bool may_leave_gaps) {
+    const bool is_filtered_twice = !keys.empty() && !origin.keys.empty() && origin.keys != keys;
+    if (!keys.empty()) origin.keys = keys;
+    if (origin.source == 0 || may_leave_gaps || is_filtered_twice || keys.size() > kMaxOriginKeysBytes)
+        origin = {origin.mesh_id, origin.topic, origin.partition, origin.base_offset};
+}
+
 }  // namespace
 
 bool PartitionCopy::has_piece(Moment& moment) const {
@@ -117,6 +126,7 @@ Piece PartitionCopy::seal(const BatchPiece& cut_records, bool may_leave_gaps) {
     const OriginCursor to{position_.next, position_.last_epoch, missed_};
     const CursorStep step{
         route_.source.mesh_id, pair_->source, track_.id().value_or(TopicId{}), index_, track_.head(), to};
+    const std::string keys = joined_filters(route_.link.keys);
     BatchHeader header = cut_records.header;
     BatchExtension extension{std::nullopt, {}, step};
     // A shipped line begins its way in this mesh. Only that origin lets a receiver recognise it on a second route.
@@ -133,11 +143,9 @@ Piece PartitionCopy::seal(const BatchPiece& cut_records, bool may_leave_gaps) {
         extension.origin->source = inherited.source != 0 ? inherited.source : name().tag();
         extension.origin->epoch = inherited.source != 0 ? inherited.epoch : header.epoch;
     }
-    // If the piece named its source, the receiver would refuse on another route the records that were left out.
-    if (extension.origin && (may_leave_gaps || (!route_.link.keys.empty() && header.records < header.count))) {
-        extension.origin->source = 0;
-        extension.origin->epoch = {};
-    }
+    if (extension.origin) limit_to_keys(*extension.origin, keys, may_leave_gaps);
+    // In a compacted topic, older records from a second route would replace newer ones.
+    extension.is_partial = !keys.empty() || (start_floor_ > Offset{} && !pair_->is_source_compacted);
     track_.on_step(to);
     skipped_ = 0;
     must_step_ = false;

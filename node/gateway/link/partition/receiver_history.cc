@@ -56,14 +56,14 @@ bool ReceiverHistory::has_cursor_of(const SourceName& source) const {
     return std::ranges::any_of(response_.cursors, [&](const auto& each) { return is_cursor_of(each, source); });
 }
 
-std::optional<CopiedRange> ReceiverHistory::first_overlap(const CopiedRange& range) const {
+std::optional<CopiedRange> ReceiverHistory::first_overlap(const CopiedRange& range, bool continues) const {
     std::optional<CopiedRange> first;
     const auto consider = [&](const CopiedRange& known) {
         if (known.overlaps(range) && (!first || known.first < first->first)) first = known;
     };
     std::ranges::for_each(response_.relayed, consider);
     for (const CursorHistory& each : response_.cursors) {
-        if (!is_cursor_of(each, range.source)) continue;
+        if (!is_cursor_of(each, range.source) || (each.is_partial && !continues)) continue;
         consider({range.source, each.cursor.last_epoch, {}, each.cursor.next});
         for (const auto& [epoch, end] : each.past) consider({range.source, epoch, {}, end});
     }

@@ -31,8 +31,10 @@ class ReceiverHistory {
     std::vector<EpochEnd> epochs_of(std::uint64_t source) const;
     bool is_whole(std::uint64_t source) const;
     bool has_cursor_of(const SourceName& source) const;
-    // The earliest part of these records that the receiver has.
-    std::optional<CopiedRange> first_overlap(const CopiedRange& range) const;
+    // The earliest part of these records that the receiver has. `continues`: the link reads their own partition, so it
+    // also
+    // goes on behind what a partial cursor has passed.
+    std::optional<CopiedRange> first_overlap(const CopiedRange& range, bool continues) const;
     // How far the receiver has the records that a partition has inherited from these topics; nullopt if it knows none.
     std::optional<Offset> inherited_end(const TopicAncestors& ancestors, PartitionIndex partition) const;
 

@@ -46,7 +46,8 @@ PieceVerdict judge_piece(const BatchPiece& piece, const TopicPair& pair, const R
     if (inherited.end > base) wanted = std::min(wanted, inherited.end - base);
     const CopiedRange here{source, piece.header.epoch, base, piece.header.end_offset()};
     for (const CopiedRange& range : {here, inherited, piece.extension.range_at_origin(piece.header.count)}) {
-        const auto known = range.source == 0 ? std::nullopt : history.first_overlap(range);
+        const auto known =
+            range.source == 0 ? std::nullopt : history.first_overlap(range, range == here || range == inherited);
         if (known && known->first <= range.first)
             unwanted = std::max(unwanted, std::min(known->end, range.end) - range.first);
         if (known && known->first > range.first) wanted = std::min(wanted, known->first - range.first);
