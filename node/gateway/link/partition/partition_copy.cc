@@ -126,7 +126,8 @@ void PartitionCopy::locate(std::uint64_t now_ms) {
     const auto inherited = ancestors_history_.value_or(history_).inherited_end(pair_->source_ancestors, index_);
     floor_ = inherited.value_or(Offset{});
     for (const TopicAncestor& each : pair_->target_ancestors) {
-        if (each.id == pair_->source_id) floor_ = std::max(floor_, each.end_of(index_).end);
+        if (each.id == pair_->source_id && each.mesh_id == route_.source.mesh_id)
+            floor_ = std::max(floor_, each.end_of(index_).end);
     }
     gap_floor_ = std::max(floor_, inherited ? Offset{} : restored_end(pair_->source_ancestors, index_));
     std::vector<EpochEnd> known = history_.epochs_of(name().tag());

@@ -13,6 +13,17 @@ bool is_left_to_origin(const BatchPiece& piece, const TopicPair& pair, const Top
            piece.extension.has_been_in(ancestor.mesh_id);
 }
 
+// How many of these records, from the first on, a topic has inherited. Copies of one image share their topics' ids, so
+// only the epoch tells whose a record is.
+std::uint64_t count_inherited(const CopiedRange& records, const TopicAncestor& ancestor, PartitionIndex partition) {
+    if (records.source != source_tag(ancestor.id, partition)) return 0;
+    const std::vector<EpochEnd> epochs = ancestor.epochs_of(partition);
+    const auto found = std::ranges::find_if(epochs, [&](const EpochEnd& each) { return records.first < each.end; });
+    if (found == epochs.end()) return 0;
+    const bool is_among_oldest = found == epochs.begin() && (records.epoch < found->epoch || found->epoch == Epoch{});
+    return is_among_oldest || records.epoch == found->epoch ? found->end - records.first : 0;
+}
+
 // A restored target is another mesh than the one that it replaces, but has that one's records. The number of the
 // piece's offsets that are such echoes.
 std::uint64_t count_restored_echoes(const BatchPiece& piece, const TopicPair& pair) {
@@ -21,9 +32,10 @@ std::uint64_t count_restored_echoes(const BatchPiece& piece, const TopicPair& pa
     const BatchHeader& header = piece.header;
     const std::uint64_t stored_ms = header.append_time_ms != 0 ? header.append_time_ms : header.max_timestamp_ms;
     for (const TopicAncestor& ancestor : pair.target_ancestors) {
-        const bool is_its_own = origin->source != 0
-                                    ? origin->source == source_tag(ancestor.id, origin->partition)
-                                    : origin->mesh_id == ancestor.mesh_id && origin->topic == pair.target;
+        if (const auto count = count_inherited(piece.extension.range_at_origin(1), ancestor, origin->partition))
+            return count;
+        const bool is_its_own =
+            origin->source == 0 && origin->mesh_id == ancestor.mesh_id && origin->topic == pair.target;
         const Offset end = ancestor.end_of(origin->partition).end;
         if (is_its_own && origin->base_offset < end) return end - origin->base_offset;
         if (is_left_to_origin(piece, pair, ancestor) && stored_ms < ancestor.restored_ms) return header.count;
@@ -45,6 +57,10 @@ PieceVerdict judge_piece(const BatchPiece& piece, const TopicPair& pair, const R
     std::uint64_t wanted = piece.header.count;
     if (inherited.end > base) wanted = std::min(wanted, inherited.end - base);
     const CopiedRange here{source, piece.header.epoch, base, piece.header.end_offset()};
+    const PartitionIndex partition{static_cast<std::uint32_t>(source - source_tag(pair.source_id, {}))};
+    for (const TopicAncestor& each : pair.target_ancestors)
+        unwanted =
+            std::max({unwanted, count_inherited(here, each, partition), count_inherited(inherited, each, partition)});
     for (const CopiedRange& range : {here, inherited, piece.extension.range_at_origin(piece.header.count)}) {
         const auto known =
             range.source == 0 ? std::nullopt : history.first_overlap(range, range == here || range == inherited);
