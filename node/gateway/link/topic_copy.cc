@@ -157,7 +157,7 @@ void TopicCopy::on_target(const TopicInfo& target) {
     // Another system finds a place for each partition.
     const auto count = route_.receiver.side == Side::system ? pair_->source_partitions
                                                             : static_cast<std::uint32_t>(target.partitions.size());
-    if (std::exchange(target_id_, target.id) != target.id) {
+    if (std::exchange(pair_->target_id, target.id) != target.id) {
         does_target_fit_ = false;
         pair_->target_partitions = 0;
         pair_->growth.start_over();

@@ -63,7 +63,7 @@ class TopicCopy {
     std::vector<std::pair<std::string, std::string>> config_;  // that a new target inherits
     bool is_source_empty_ = true;
     std::uint64_t looked_ms_ = 0, paired_ms_ = 0;
-    TopicId target_id_;
+
     std::string target_grown_from_;
     bool does_target_fit_ = false;
     RequestChannel::Call look_, pairing_;

@@ -27,6 +27,7 @@ struct TopicPair {
     // The source's descriptions are numbered. A partition that wants a new one waits until it has arrived.
     std::uint64_t descriptions_asked = 0, description_wanted = 0, description_known = 0;
     SourceGrowth growth{};
+    TopicId target_id{};
 };
 
 }  // namespace sedge::gateway::link

@@ -40,6 +40,7 @@ void PartitionCopy::on_disconnect() {
     read_ahead_.clear();
     is_asking_ = false;
     audit_ms_ = 0;
+    target_epochs_.forget();
 }
 
 void PartitionCopy::start_over() {
@@ -50,6 +51,7 @@ void PartitionCopy::start_over() {
     pair_->growth.release(index_);
     search_.reset();
     ancestors_history_.reset();
+    target_epochs_.forget();
     drop_batches();
     read_ahead_.clear();
 }
@@ -406,6 +408,7 @@ void PartitionCopy::add_to(LinkTopicStatus& status, std::uint64_t now_ms, std::u
     status.lag_bytes += lag_records() * bytes_per_offset_;
     keep_oldest(status.stall, reading_.stall(now_ms));
     keep_oldest(status.stall, writing_.stall(now_ms));
+    keep_oldest(status.stall, target_epochs_.stall(now_ms));
     if (!was_located_) return;
     const Offset sent = std::min(track_.sent(), position_.next);
     // Retention goes by what the node has stored for a partition that is left out.

@@ -25,6 +25,7 @@
 #include "node/gateway/link/partition/history_search.h"
 #include "node/gateway/link/partition/missed_deletes.h"
 #include "node/gateway/link/partition/read_ahead.h"
+#include "node/gateway/link/partition/target_epochs.h"
 #include "node/gateway/link/route.h"
 #include "node/gateway/link/topic_pair.h"
 #include "schema/batch/piece_cutting.h"
@@ -121,6 +122,8 @@ class PartitionCopy {
     bool continues_position(std::uint64_t now_ms, const BatchHeader& first);
     void on_records(std::uint64_t now_ms, const BatchRun& run, Buffer batches);
     void on_probe(std::uint64_t now_ms, const FetchedPart& part, const BatchHeader* batch);
+    // The receiver has the records below this offset, under other names. nullopt if it must be asked first.
+    std::optional<Offset> find_floor(const BatchPiece& piece);
     Piece seal(const BatchPiece& cut_records, bool may_leave_gaps = false);
     bool owes_step(Moment& moment) const;
 
@@ -137,6 +140,7 @@ class PartitionCopy {
     bool asks_old_receiver_ = false;                    // the partition's leader has not known origin_history
     std::vector<std::uint64_t> rejected_origins_;       // the receiver may have their records from elsewhere
     CursorTrack track_;
+    TargetEpochs target_epochs_{route_, pair_->target, index_};
     std::uint32_t pieces_in_flight_ = 0;
     std::uint64_t audit_ms_ = 0;
     // A record that is too large is not fetched again before then, unless the target's limit rises.

@@ -35,7 +35,7 @@ void limit_to_keys(BatchOrigin& origin, std::string_view keys, bool may_leave_ga
 bool PartitionCopy::has_piece(Moment& moment) const {
     if (stage_ != Stage::records || (writing_.is_failing() && pieces_in_flight_ != 0)) return false;
     if (deletes_.needs_horizon() || pair_->description_known < description_wanted_) return false;
-    return (!batches_.empty() || owes_step(moment)) && may_act(moment);
+    return (!batches_.empty() || owes_step(moment)) && may_act(moment) && target_epochs_.is_ready(moment);
 }
 
 bool PartitionCopy::owes_step(Moment& moment) const {
@@ -73,8 +73,10 @@ std::optional<Piece> PartitionCopy::take_piece(std::uint64_t now_ms, std::uint64
     auto piece = cut(is_fork ? position_.next + 1 : refused_ > position_.next ? refused_ : Offset{UINT64_MAX});
     PieceVerdict verdict;
     if (piece.ok() && piece->header.records != 0) {
+        const std::optional<Offset> floor = find_floor(*piece);
+        if (!floor) return std::nullopt;
         verdict = judge_piece(*piece, *pair_, history_, route_.source.is_release_0_2 ? 0 : name().tag(),
-                              inherited_range(pair_->source_ancestors, index_, piece->header.base_offset), floor_);
+                              inherited_range(pair_->source_ancestors, index_, piece->header.base_offset), *floor);
         if (verdict.until < piece->next) piece = cut(verdict.until);
     }
     if (const auto moved = piece.ok() && verdict.is_wanted ? pair_->growth.find_held(*piece, index_) : std::nullopt) {
@@ -119,6 +121,23 @@ std::optional<Piece> PartitionCopy::take_piece(std::uint64_t now_ms, std::uint64
     spent_bytes_ += piece->spent_bytes;
     if (spent_bytes_ == batches_.size()) drop_batches();
     return sealed;
+}
+
+std::optional<Offset> PartitionCopy::find_floor(const BatchPiece& piece) {
+    const Offset base = piece.header.base_offset;
+    Offset floor = floor_;
+    if (route_.receiver.side == Side::system || route_.receiver.is_release_0_2 || route_.source.is_release_0_2)
+        return floor;
+    const CopiedRange here{name().tag(), piece.header.epoch, base};
+    for (const CopiedRange& each :
+         {here, inherited_range(pair_->source_ancestors, index_, base), piece.extension.range_at_origin(1)}) {
+        if (each.source != source_tag(pair_->target_id, index_)) continue;
+        const std::optional<Offset> end = target_epochs_.end_of(each.epoch);
+        if (!end) return std::nullopt;
+        if (*end > each.first)
+            floor = std::max(floor, base + std::min<std::uint64_t>(*end - each.first, piece.header.count));
+    }
+    return floor;
 }
 
 Piece PartitionCopy::seal(const BatchPiece& cut_records, bool may_leave_gaps) {
