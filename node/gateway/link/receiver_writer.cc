@@ -37,8 +37,8 @@ void ReceiverWriter::poll(Moment& moment, const PartitionCopies& copies) {
         const std::shared_ptr<PartitionCopy> copy = *next;
         if (auto piece = copy->take_piece(moment.now_ms(), max_bytes, work_bytes))
             send(moment.now_ms(), copy, std::move(*piece));
-        else if (copy->pair().growth.is_ahead())
-            moment.wake_at(moment.now_ms());  // for the barrier, since no response will follow
+        else if (copy->pair().growth.is_ahead() || copy->stage() == PartitionCopy::Stage::cursor)
+            moment.wake_at(moment.now_ms());  // no response will follow
         if (!copy->has_piece(moment)) ready.erase(next);
     }
     const bool has_more = std::ranges::any_of(copies, &PartitionCopy::is_behind);

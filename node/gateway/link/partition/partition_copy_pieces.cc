@@ -21,6 +21,12 @@ constexpr std::size_t kMaxExpectedRatio = 64;
 // directions would exchange them for ever.
 constexpr std::uint64_t kMinSkippedForStep = 2;
 
+void add_origin_to_ask(std::vector<std::uint64_t>& origins, std::uint64_t origin) {
+    std::erase(origins, origin);
+    origins.insert(origins.begin(), origin);
+    origins.resize(std::min(origins.size(), limits::kMaxHistorySources - kMaxAncestors - 1));
+}
+
 // A receiver takes a named piece for all records of its range, or for all with its keys, and refuses those on other
 // routes.
 void limit_to_keys(BatchOrigin& origin, std::string_view keys, bool may_leave_gaps) {
@@ -137,7 +143,13 @@ std::optional<Offset> PartitionCopy::find_floor(const BatchPiece& piece) {
         if (*end > each.first)
             floor = std::max(floor, base + std::min<std::uint64_t>(*end - each.first, piece.header.count));
     }
-    return floor;
+    const std::optional<ShippedLines> lines = lines_of(piece, *pair_, route_.source.mesh_id);
+    if (!lines || lines->bytes.first >= lines->repeated_to) return floor;
+    if (std::ranges::count(rejected_origins_, lines->bytes.source) != 0)
+        return std::max(floor, end_of_received_lines(piece, *lines, history_));
+    add_origin_to_ask(rejected_origins_, lines->bytes.source);
+    start_over();
+    return std::nullopt;
 }
 
 Piece PartitionCopy::seal(const BatchPiece& cut_records, bool may_leave_gaps) {
@@ -165,6 +177,7 @@ Piece PartitionCopy::seal(const BatchPiece& cut_records, bool may_leave_gaps) {
     if (extension.origin) limit_to_keys(*extension.origin, keys, may_leave_gaps);
     // In a compacted topic, older records from a second route would replace newer ones.
     extension.is_partial = !keys.empty() || (start_floor_ > Offset{} && !pair_->is_source_compacted);
+    extension.lines = lines_of(cut_records, *pair_, route_.source.mesh_id);
     track_.on_step(to);
     skipped_ = 0;
     must_step_ = false;
@@ -176,12 +189,8 @@ Piece PartitionCopy::seal(const BatchPiece& cut_records, bool may_leave_gaps) {
 void PartitionCopy::on_piece_reply(const Reply& reply, const OriginCursor& to, std::uint64_t origin) {
     --pieces_in_flight_;
     if (const ErrorResponse* error = reply.error()) {
-        if (error->status.code == ErrorCode::out_of_order_sequence && origin != 0 && origin != name().tag()) {
-            std::erase(rejected_origins_, origin);
-            rejected_origins_.insert(rejected_origins_.begin(), origin);
-            rejected_origins_.resize(
-                std::min(rejected_origins_.size(), limits::kMaxHistorySources - kMaxAncestors - 1));
-        }
+        if (error->status.code == ErrorCode::out_of_order_sequence && origin != 0 && origin != name().tag())
+            add_origin_to_ask(rejected_origins_, origin);
         refused_ = error->next_offset.value_or(refused_);
         return on_receiver_error(reply.now_ms, error->status);
     }

@@ -1,4 +1,5 @@
 #include "node/gateway/link/partition/unwanted_records.h"
+#include "schema/util/owner_hash.h"
 
 #include <algorithm>
 
@@ -75,6 +76,27 @@ PieceVerdict judge_piece(const BatchPiece& piece, const TopicPair& pair, const R
             return is_left_to_origin(piece, pair, each);
         });
     return {count < piece.header.count ? base + count : piece.next, unwanted == 0, is_judged_by_timestamp};
+}
+
+std::optional<ShippedLines> lines_of(const BatchPiece& piece, const TopicPair& pair, std::string_view source_mesh) {
+    std::optional<ShippedLines> lines = piece.extension.lines;
+    if (!lines || piece.header.records != piece.header.count) return std::nullopt;
+    const std::string_view first_mesh =
+        pair.source_ancestors.empty() ? source_mesh : pair.source_ancestors.back().mesh_id;
+    lines->bytes.source = (lines->bytes.source ^ owner_hash(first_mesh)) | 1U;
+    return lines;
+}
+
+Offset end_of_received_lines(const BatchPiece& piece, const ShippedLines& lines, const ReceiverHistory& history) {
+    Offset end = piece.header.base_offset, in_file = lines.bytes.first;
+    const std::optional<CopiedRange> known = history.first_overlap(lines.bytes, false);
+    if (!known || known->first > in_file) return end;
+    (void)for_each_record(assemble_batch(piece.header, {}, piece.body), [&](Offset offset, const RecordView& record) {
+        in_file = in_file + record.value.value_or(ByteView()).size() + lines.delimiter_bytes;
+        if (in_file <= std::min(known->end, lines.repeated_to)) end = offset + 1;
+        return end > offset;
+    });
+    return end;
 }
 
 }  // namespace sedge::gateway::link

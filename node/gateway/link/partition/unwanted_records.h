@@ -21,6 +21,11 @@ struct PieceVerdict {
 PieceVerdict judge_piece(const BatchPiece& piece, const TopicPair& pair, const ReceiverHistory& history,
                          std::uint64_t source, const CopiedRange& inherited, Offset floor);
 
+// The piece's lines under the name that the receiver knows. A restored topic keeps it, and a sibling has another.
+std::optional<ShippedLines> lines_of(const BatchPiece& piece, const TopicPair& pair, std::string_view source_mesh);
+// Where the piece's leading records end that `sedge ship` has repeated, and that the receiver has.
+Offset end_of_received_lines(const BatchPiece& piece, const ShippedLines& lines, const ReceiverHistory& history);
+
 // No receiver takes such records.
 bool has_too_many_hops(const BatchPiece& piece, std::string_view source_mesh);
 
