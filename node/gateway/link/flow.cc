@@ -160,8 +160,20 @@ std::uint64_t Flow::buffered_bytes() const {
 }
 
 bool Flow::is_starting() const {
-    const auto is_unknown = [](const auto& copy) { return !copy->knows_cursor() && copy->is_behind(); };
+    const auto is_unknown = [](const auto& copy) { return !copy->start() && copy->is_behind(); };
     return !has_surveyed_ || copies_.size() < partition_count() || std::ranges::any_of(copies_, is_unknown);
+}
+
+std::optional<std::vector<CopiedRange>> Flow::starts() const {
+    if (is_starting()) return std::nullopt;
+    std::vector<CopiedRange> starts;
+    for (const auto& copy : copies_) {
+        const std::optional<Offset> start = copy->start();
+        if (!start) return std::nullopt;
+        if (*start != Offset{})
+            starts.push_back({source_tag(copy->pair().source_id, copy->index()), Epoch{UINT32_MAX}, {}, *start});
+    }
+    return starts;
 }
 
 bool Flow::is_caught_up() const {

@@ -69,6 +69,7 @@ void Link::poll(Moment& moment, const Backlogs& rivals) {
     }
     follow_connection();
     if (system_) system_->poll(moment);
+    take_notes(moment);
 
     const std::uint64_t now_ms = moment.now_ms();
     if (samples_.empty() || now_ms >= samples_.back().at_ms + kRateSampleMs) samples_.push_back(sample(now_ms));
@@ -98,6 +99,15 @@ void Link::follow_connection() {
         if (is_other_mesh) flow->forget_topics();
         is_connected_ ? flow->on_connect(uplink_.round_trip_ms()) : flow->on_disconnect();
     }
+}
+
+void Link::take_notes(Moment& moment) {
+    const LinkMemory& known = definition_.memory;
+    const std::optional<Flow>& pull = flows_[1];
+    if (!is_connected_ || !notes_.may_note(moment)) return;
+    LinkMemory news;
+    if (pull && definition_.from_end && !known.mesh_id.empty() && !known.pull_starts) news.pull_starts = pull->starts();
+    if (news != LinkMemory{}) notes_.note(std::move(news));
 }
 
 Backlogs Link::backlogs() const {

@@ -9,6 +9,7 @@
 
 #include "node/gateway/link/far_system.h"
 #include "node/gateway/link/flow.h"
+#include "node/gateway/link/link_notes.h"
 #include "node/gateway/link/uplink.h"
 
 namespace sedge::gateway::link {
@@ -44,6 +45,7 @@ class Link {
 
     bool knows_own_mesh(Moment& moment);
     void follow_connection();
+    void take_notes(Moment& moment);
     Sample sample(std::uint64_t now_ms) const;
     void add_rates(LinkStatus& status, std::uint64_t now_ms) const;
     LinkState state(const LinkStatus& status) const;
@@ -57,6 +59,7 @@ class Link {
     Trouble hello_trouble_;
     bool is_connected_ = false;
     std::array<std::optional<Flow>, 2> flows_;  // push, pull
+    LinkNotes notes_{definition_, tuning_, local_.channel};
     std::deque<Sample> samples_;
 };
 

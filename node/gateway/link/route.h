@@ -37,6 +37,9 @@ struct LinkRoute {
         return remote_kind_of(link) == RemoteKind::mqtt ? Codec::none
                                                         : piece_codec(link.compression).value_or(Codec::zstd);
     }
+    const std::optional<std::vector<CopiedRange>>& starts() const {
+        return is_pull() ? link.memory.pull_starts : link.memory.push_starts;
+    }
     std::string target_of(std::string_view topic) const { return link_target_topic(link, topic, source.mesh_id); }
 };
 

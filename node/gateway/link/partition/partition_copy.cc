@@ -9,6 +9,13 @@
 namespace sedge::gateway::link {
 namespace {
 
+EpochEnd noted_start(const LinkRoute& route, std::uint64_t source) {
+    const auto& starts = route.starts();
+    if (!starts) return {};
+    const auto found = std::ranges::find(*starts, source, &CopiedRange::source);
+    return found == starts->end() ? EpochEnd{} : EpochEnd{found->epoch, found->end};
+}
+
 std::uint64_t offsets_between(Offset from, Offset end) { return end > from ? end - from : 0; }
 
 }  // namespace
@@ -140,13 +147,22 @@ void PartitionCopy::locate(std::uint64_t now_ms) {
                                                                   : Knowledge::partial;
     search_.emplace(std::move(known), knowledge);
     searched_epoch_ = leader_epoch_;
-    is_checking_ = false;
+    sought_ = Sought::position;
     stage_ = Stage::probe;
 }
 
 void PartitionCopy::locate_without_cursor(std::uint64_t now_ms) {
     const LinkDefinition& link = route_.link;
-    const bool has_start = link.from_ms != 0 || (link.from_end && index_.value < pair_->older_partitions);
+    const EpochEnd noted = noted_start(route_, name().tag());
+    const bool had_records = route_.starts() ? noted.end != Offset{} : index_.value < pair_->older_partitions;
+    const bool has_start = link.from_ms != 0 || (link.from_end && had_records);
+    if (has_start && !start_floor_ && route_.starts()) {
+        search_.emplace(std::vector{noted}, HistorySearch::Knowledge::last_epoch);
+        searched_epoch_ = leader_epoch_;
+        sought_ = Sought::start;
+        stage_ = Stage::probe;
+        return;
+    }
     if (has_start && !start_floor_) {
         stage_ = Stage::start;
         return;
@@ -177,7 +193,12 @@ void PartitionCopy::on_searched(std::uint64_t now_ms, const HistorySearch::Found
     using Basis = HistorySearch::Basis;
     search_.reset();
     trusted_epoch_ = searched_epoch_;
-    if (is_checking_) {
+    if (sought_ == Sought::start) {
+        start_floor_ = std::min(found.position.next, noted_start(route_, name().tag()).end);
+        first_offset_ = std::min(first_offset_, *start_floor_);  // what the source has dropped since is a gap
+        return locate_without_cursor(now_ms);
+    }
+    if (sought_ == Sought::confirmation) {
         stage_ = Stage::records;
         if (found.position.next < position_.next) lose_position();
         return;
@@ -364,7 +385,7 @@ bool PartitionCopy::continues_position(std::uint64_t now_ms, const BatchHeader& 
     read_ahead_.clear();
     search_.emplace(std::vector<EpochEnd>{{position_.last_epoch, position_.next}}, HistorySearch::Knowledge::whole);
     searched_epoch_ = first.epoch;
-    is_checking_ = true;
+    sought_ = Sought::confirmation;
     stage_ = Stage::probe;
     return false;
 }

@@ -102,7 +102,10 @@ class PartitionCopy {
     // An estimate.
     std::uint64_t unsent_bytes() const;
     std::uint64_t lag_records() const;
-    bool knows_cursor() const { return was_located_; }
+    // Where the link's definition lets the copy begin; nullopt until the copy knows its cursor.
+    std::optional<Offset> start() const {
+        return was_located_ ? std::optional(start_floor_.value_or(Offset{})) : std::nullopt;
+    }
     // True once the receiver is known to have all that there is to copy.
     bool is_caught_up() const {
         return is_located_ && track_.is_settled() && !is_behind() && missed_ == track_.head().missed;
@@ -152,10 +155,11 @@ class PartitionCopy {
     bool is_located_ = false, was_located_ = false;
     std::uint64_t located_ms_ = 0;
     std::optional<HistorySearch> search_;
-    bool is_checking_ = false;  // the search only confirms the position
-    Epoch leader_epoch_;        // as last described
-    Epoch searched_epoch_;      // it is trusted if the search succeeds
-    Epoch trusted_epoch_;       // its batches are known to continue what was read
+    // The search finds the position, only confirms it, or finds what is left of the log at the link's start.
+    enum class Sought : std::uint8_t { position, confirmation, start } sought_ = Sought::position;
+    Epoch leader_epoch_;    // as last described
+    Epoch searched_epoch_;  // it is trusted if the search succeeds
+    Epoch trusted_epoch_;   // its batches are known to continue what was read
 
     std::uint64_t missed_ = 0;
     std::uint64_t skipped_ = 0;  // offsets since the head that held nothing to copy
