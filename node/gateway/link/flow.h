@@ -23,6 +23,9 @@ class Flow {
 
     // Follows the source's topics and offsets. The link's other direction has `other_partitions`.
     void survey(Moment& moment, bool is_connected, std::size_t other_partitions);
+    void give_way_to(std::uint64_t now_ms, const CursorRivals& rivals) {
+        for (auto& [name, topic] : topics_) topic.give_way_to(now_ms, find_rival(rivals, route_, name));
+    }
     // Requires a connection. Another link has a backlog of `rival_priority` in this direction.
     void copy(Moment& moment, std::optional<std::uint32_t> rival_priority);
     void on_connect(std::uint64_t round_trip_ms) { pacer_.restart(round_trip_ms); }

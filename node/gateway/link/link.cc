@@ -43,7 +43,7 @@ Link::Link(LinkDefinition definition, RequestChannel& local, Dialer& dialer, con
     system_ = dialer.far_system({definition_, tuning_, local, local_.mesh_id, find_pushed});
 }
 
-void Link::poll(Moment& moment, const Backlogs& rivals) {
+void Link::poll(Moment& moment, const Backlogs& rivals, const All& all) {
     if (!knows_own_mesh(moment)) return;
     if (definition_.paused)
         uplink_.close();
@@ -57,6 +57,7 @@ void Link::poll(Moment& moment, const Backlogs& rivals) {
         if (!flow) continue;
         const std::optional<Flow>& opposite = flows_[1 - i];
         flow->survey(moment, is_connected_, opposite ? opposite->partition_count() : 0);
+        flow->give_way_to(moment.now_ms(), cursor_rivals(all));
         if (is_connected_) flow->copy(moment, rivals[i]);
         oversize_bytes += flow->oversize_bytes();
         is_clogged = is_clogged || (is_connected_ && flow->is_clogged(moment));
@@ -69,7 +70,7 @@ void Link::poll(Moment& moment, const Backlogs& rivals) {
     }
     follow_connection();
     if (system_) system_->poll(moment);
-    take_notes(moment);
+    take_notes(moment, all);
 
     const std::uint64_t now_ms = moment.now_ms();
     if (samples_.empty() || now_ms >= samples_.back().at_ms + kRateSampleMs) samples_.push_back(sample(now_ms));
@@ -101,12 +102,29 @@ void Link::follow_connection() {
     }
 }
 
-void Link::take_notes(Moment& moment) {
+// The order of creation only chooses which link goes on, and is the same for every runner.
+CursorRivals Link::cursor_rivals(const All& all) const {
+    CursorRivals rivals;
+    for (const auto& other : all) {
+        const LinkDefinition& link = other->definition_;
+        if (!may_be_rivals(definition_, link) ||
+            std::tie(definition_.created_ms, definition_.name) < std::tie(link.created_ms, link.name))
+            continue;
+        const std::string& far_id = other->far_.mesh_id.empty() ? link.memory.far_id : other->far_.mesh_id;
+        if (far_id.empty() ? !link.paused && !other->uplink_.stall() : far_id == far_.mesh_id)
+            rivals.push_back({&link, !far_id.empty()});
+    }
+    return rivals;
+}
+
+void Link::take_notes(Moment& moment, const All& all) {
     const LinkMemory& known = definition_.memory;
     const std::optional<Flow>& pull = flows_[1];
-    if (!is_connected_ || !notes_.may_note(moment)) return;
+    if (far_.mesh_id.empty() || !notes_.may_note(moment)) return;
     LinkMemory news;
     if (pull && definition_.from_end && !known.mesh_id.empty() && !known.pull_starts) news.pull_starts = pull->starts();
+    const auto may_be_rival = [this](const auto& other) { return may_be_rivals(definition_, other->definition_); };
+    if (known.far_id != far_.mesh_id && std::ranges::any_of(all, may_be_rival)) news.far_id = far_.mesh_id;
     if (news != LinkMemory{}) notes_.note(std::move(news));
 }
 

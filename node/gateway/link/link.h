@@ -19,6 +19,8 @@ using Backlogs = std::array<std::optional<std::uint32_t>, 2>;
 
 class Link {
   public:
+    using All = std::vector<std::unique_ptr<Link>>;
+
     Link(LinkDefinition definition, RequestChannel& local, Dialer& dialer, const LinkTuning& tuning);
     Link(const Link&) = delete;
     Link& operator=(const Link&) = delete;
@@ -32,8 +34,8 @@ class Link {
     void on_deletion(std::uint64_t now_ms, const TopicId& topic, const std::string& name) {
         if (flows_[0]) flows_[0]->on_deletion(now_ms, topic, name);
     }
-    // `rivals`: of the other links.
-    void poll(Moment& moment, const Backlogs& rivals);
+    // `rivals`: of the other links. `all` includes this one.
+    void poll(Moment& moment, const Backlogs& rivals, const All& all);
     Backlogs backlogs() const;
     std::uint64_t buffered_bytes() const;
     LinkStatus status(std::uint64_t now_ms, std::uint64_t wall_ms) const;
@@ -45,7 +47,8 @@ class Link {
 
     bool knows_own_mesh(Moment& moment);
     void follow_connection();
-    void take_notes(Moment& moment);
+    void take_notes(Moment& moment, const All& all);
+    CursorRivals cursor_rivals(const All& all) const;
     Sample sample(std::uint64_t now_ms) const;
     void add_rates(LinkStatus& status, std::uint64_t now_ms) const;
     LinkState state(const LinkStatus& status) const;

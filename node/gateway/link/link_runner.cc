@@ -42,7 +42,7 @@ std::uint64_t LinkRunner::poll(std::uint64_t now_ms) {
             const Backlogs backlogs = other->backlogs();
             rivals = {std::max(rivals[0], backlogs[0]), std::max(rivals[1], backlogs[1])};
         }
-        link->poll(moment, rivals);
+        link->poll(moment, rivals, links_);
     }
     return moment.next_ms();
 }

@@ -42,6 +42,17 @@ void TopicCopy::on_disconnect() {
     for (const auto& copy : partitions_) copy->on_disconnect();
 }
 
+void TopicCopy::give_way_to(std::uint64_t now_ms, const CursorRival* rival) {
+    pair_->has_rival = rival != nullptr;
+    if (rival == nullptr || !rival->is_certain) return rival_stall_.reset();
+    if (rival_stall_) return;
+    rival_stall_ = {"cursor_shared",
+                    "link '" + rival->link->name + "' copies '" + pair_->source +
+                        "' to the same place under another address, and each link would skip records of the other; "
+                        "give one link all key filters, or use --as",
+                    now_ms};
+}
+
 void TopicCopy::poll(Moment& moment, bool is_connected, const Periods& periods) {
     pair_->priority = link_priority(route_.link, pair_->source);
     barrier_.poll(*pair_, partitions_);
@@ -233,6 +244,7 @@ LinkTopicStatus TopicCopy::status(std::uint64_t now_ms, std::uint64_t wall_ms) c
     status.may_diverge = has_old_side && pair_->is_source_compacted && link_matches(way_back, pair_->target) &&
                          route_.target_of(pair_->target) == pair_->source;
     // A partition's error is often only a consequence of these.
+    if (rival_stall_) status.stall = rival_stall_;
     if (auto stall = pairing_trouble_.stall(now_ms)) status.stall = std::move(stall);
     if (auto stall = look_trouble_.stall(now_ms)) status.stall = std::move(stall);
     return status;

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "node/gateway/link/cursor_rivals.h"
 #include "node/gateway/link/growth_barrier.h"
 #include "node/gateway/link/partition/partition_copy.h"
 #include "node/gateway/link/route.h"
@@ -38,6 +39,7 @@ class TopicCopy {
     void poll(Moment& moment, bool is_connected, const Periods& periods);
     std::size_t pending_requests() const { return (look_.is_pending() ? 1U : 0U) + (pairing_.is_pending() ? 1U : 0U); }
     void on_disconnect();
+    void give_way_to(std::uint64_t now_ms, const CursorRival* rival);
 
     bool is_caught_up() const;
     std::uint64_t unsent_records() const;
@@ -68,6 +70,7 @@ class TopicCopy {
     bool does_target_fit_ = false;
     RequestChannel::Call look_, pairing_;
     Trouble look_trouble_, pairing_trouble_;
+    std::optional<LinkStall> rival_stall_;
 };
 
 }  // namespace sedge::gateway::link

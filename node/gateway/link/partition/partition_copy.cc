@@ -36,7 +36,7 @@ PartitionCopy::PartitionCopy(const LinkRoute& route, std::shared_ptr<TopicPair> 
 
 bool PartitionCopy::may_act(Moment& moment) const {
     if (pair_->max_batch_bytes == too_large_for_bytes_ && !moment.has_reached(too_large_until_ms_)) return false;
-    return index_.value < pair_->target_partitions && !pair_->growth.held_in(index_) &&
+    return index_.value < pair_->target_partitions && !pair_->has_rival && !pair_->growth.held_in(index_) &&
            moment.has_reached(std::max(reading_.due_ms(), writing_.due_ms()));
 }
 
