@@ -28,6 +28,7 @@ void Flow::on_disconnect() {
     was_away_ = route_.is_pull();
     reader_.cancel_all();
     writer_.cancel_all();
+    watch_.on_disconnect();
     for (auto& [name, topic] : topics_) topic.on_disconnect();
     backlog_priority_.reset();
 }
@@ -108,6 +109,10 @@ void Flow::adopt(std::uint64_t now_ms, const std::vector<ListedTopic>& listed, s
         if (added != 0) survey_.hurry();
         topics_.try_emplace(info.name, route_, info, is_later_survey).first->second.on_listed(info);
     }
+    std::vector<std::string> targets;
+    targets.reserve(topics_.size());
+    for (const auto& [name, topic] : topics_) targets.push_back(topic.pair().target);
+    watch_.set_targets(std::move(targets));
     // A pushed topic that is missing is simply not there yet. At the far side the cause may be a permission.
     for (const std::string& name : survey_.patterns()) {
         if (!route_.is_pull() || is_topic_pattern(name) || find(name) != nullptr) continue;
@@ -132,6 +137,9 @@ std::size_t Flow::partition_count() const {
 
 void Flow::copy(Moment& moment, std::optional<std::uint32_t> rival_priority) {
     pacer_.set_outranked(rival_priority && rival_priority > find_backlog_priority(moment));
+    if (watch_.poll(moment)) {
+        for (auto& [name, topic] : topics_) topic.doubt_target();
+    }
     writer_.poll(moment, copies_);
     reader_.poll(moment, copies_, find_backlog_priority(moment).value_or(0));
     // A link that waits for its rate limit leaves the line to the others.

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "node/gateway/link/deleted_sources.h"
+#include "node/gateway/link/receiver_watch.h"
 #include "node/gateway/link/receiver_writer.h"
 #include "node/gateway/link/source_reader.h"
 #include "node/gateway/link/topic_copy.h"
@@ -71,6 +72,7 @@ class Flow {
     PartitionCopies copies_;                     // of all topics
     SourceReader reader_;
     ReceiverWriter writer_;
+    ReceiverWatch watch_{route_};
     std::optional<std::uint32_t> backlog_priority_;
 };
 

@@ -8,7 +8,7 @@ namespace sedge::gateway::link {
 struct LinkTuning {
     // A connection is dead if a response is due and nothing has moved for so long. A node responds within 10 seconds.
     std::uint64_t silence_ms = 15'000;
-    // An idle connection is tested this often, which also keeps its entry in a NAT.
+    // An idle connection is tested this often, which also keeps its entry in a NAT. See keep_alive_of().
     std::uint64_t keep_alive_ms = 30'000;
     std::uint32_t long_poll_ms = 60'000;
     // The pause before dialling again, or before another attempt with a stalled topic, doubles up to these.

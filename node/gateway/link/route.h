@@ -23,6 +23,11 @@ struct MeshEnd {
     bool is_release_0_2 = false;
 };
 
+// A link that an earlier release has made tests its line twice as often as a new one.
+inline std::uint64_t keep_alive_of(const LinkDefinition& link, const LinkTuning& tuning) {
+    return link.keep_alive_ms != 0 ? link.keep_alive_ms : tuning.keep_alive_ms * (link.memory.mesh_id.empty() ? 1 : 2);
+}
+
 struct LinkRoute {
     const LinkDefinition& link;
     const LinkTuning& tuning;

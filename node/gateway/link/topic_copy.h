@@ -39,6 +39,11 @@ class TopicCopy {
     void poll(Moment& moment, bool is_connected, const Periods& periods);
     std::size_t pending_requests() const { return (look_.is_pending() ? 1U : 0U) + (pairing_.is_pending() ? 1U : 0U); }
     void on_disconnect();
+    // The target may have lost records, or be another topic.
+    void doubt_target() {
+        ++pair_->target_doubts;
+        pair_->is_target_in_doubt = true;
+    }
     void give_way_to(std::uint64_t now_ms, const CursorRival* rival);
 
     bool is_caught_up() const;

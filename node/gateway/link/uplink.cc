@@ -106,14 +106,17 @@ std::optional<LinkStall> Uplink::check_far_side(const std::string& own_mesh) con
 
 void Uplink::send(Moment& moment, std::uint64_t oversize_bytes) {
     if (!socket_) return;
-    if (is_ready_ && !hello_.is_pending() && moment.has_reached(life_ms_ + tuning_.keep_alive_ms))
+    if (is_ready_ && !hello_.is_pending() && moment.has_reached(life_ms_ + keep_alive_of(link_, tuning_)))
         hello_.start(HelloRequest{}, [this](const Reply& reply) { on_hello(reply); });
     while (channel_.has_request()) {
         EncodedRequest encoded = channel_.take_request();
         const auto decoded = decode_request(encoded.header);
         if (const auto* request = std::get_if<Request>(&decoded)) {
             const auto* fetch = std::get_if<FetchManyRequest>(&request->body);
-            due_ms_[request->correlation_id] = moment.now_ms() + (fetch != nullptr ? fetch->max_wait_ms : 0);
+            const auto* watch = std::get_if<WatchTopicsRequest>(&request->body);
+            due_ms_[request->correlation_id] = moment.now_ms() + (fetch != nullptr   ? fetch->max_wait_ms
+                                                                  : watch != nullptr ? watch->max_wait_ms
+                                                                                     : 0);
         }
         socket_->send(std::move(encoded));
     }

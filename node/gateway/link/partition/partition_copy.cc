@@ -71,7 +71,8 @@ void PartitionCopy::lose_position() {
 // --- The receiver's cursor ---
 
 bool PartitionCopy::needs_audit(Moment& moment) const {
-    return stage_ == Stage::records && !is_behind() && pieces_in_flight_ == 0 && moment.has_reached(audit_ms_);
+    return stage_ == Stage::records && !is_behind() && pieces_in_flight_ == 0 &&
+           (audited_doubts_ != pair_->target_doubts || moment.has_reached(audit_ms_));
 }
 
 RequestBody PartitionCopy::cursor_request() const {

@@ -55,7 +55,10 @@ class PartitionCopy {
     bool may_act(Moment& moment) const;
     // A copy has one request for its cursor, a question, a probe or records at a time.
     bool is_asking() const { return is_asking_; }
-    void on_ask() { is_asking_ = true; }
+    void on_ask() {
+        is_asking_ = true;
+        if (stage_ == Stage::cursor) audited_doubts_ = pair_->target_doubts;
+    }
     // All its requests were cancelled.
     void on_disconnect();
 
@@ -145,7 +148,7 @@ class PartitionCopy {
     CursorTrack track_;
     TargetEpochs target_epochs_{route_, pair_->target, index_};
     std::uint32_t pieces_in_flight_ = 0;
-    std::uint64_t audit_ms_ = 0;
+    std::uint64_t audit_ms_ = 0, audited_doubts_ = 0;
     // A record that is too large is not fetched again before then, unless the target's limit rises.
     std::uint64_t too_large_until_ms_ = 0;
     std::uint64_t too_large_for_bytes_ = 0;
