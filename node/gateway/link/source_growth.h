@@ -25,6 +25,7 @@ struct MovedKey {
 class SourceGrowth {
   public:
     void set_counts(PartitionHistory counts) { counts_ = std::move(counts); }
+    const PartitionHistory& counts() const { return counts_; }
     // The receiver has lost records, so they are sent again.
     void start_over() {
         passed_ = dated_ = 0;

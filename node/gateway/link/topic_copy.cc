@@ -95,8 +95,10 @@ void TopicCopy::on_source(std::uint64_t now_ms, const TopicInfo& source) {
     }
     const auto compacts = [](const auto& each) { return each.first == "cleanup" && each.second != "delete"; };
     pair_->is_source_compacted = std::ranges::any_of(source.config, compacts);
-    pair_->growth.set_counts(
-        partition_counts_of(listed_setting(source, kGrownFrom), static_cast<std::uint32_t>(source.partitions.size())));
+    PartitionHistory counts =
+        partition_counts_of(listed_setting(source, kGrownFrom), static_cast<std::uint32_t>(source.partitions.size()));
+    if (pair_->is_source_compacted && counts != pair_->growth.counts()) pair_->is_target_in_doubt = true;
+    pair_->growth.set_counts(std::move(counts));
     set_ancestors(pair_->source_ancestors, source);
     for (const PartitionInfo& info : source.partitions) {
         is_source_empty_ = is_source_empty_ && info.end == Offset{};
@@ -208,7 +210,7 @@ void TopicCopy::adopt_target(std::uint32_t target_partitions) {
     pair_->target_partitions = target_partitions;
     // A listing may tell of more partitions than `config_` knows the past of.
     const auto described = static_cast<std::uint32_t>(partitions_.size());
-    if (target_partitions >= described) return pairing_trouble_.on_success();
+    if (target_partitions >= described) return pass_on_growth();
     const std::string wanted = std::to_string(described);
     AlterTopicRequest request{pair_->target, {{"partitions", wanted}}};
     std::string grown_from;
@@ -224,6 +226,24 @@ void TopicCopy::adopt_target(std::uint32_t target_partitions) {
         pairing_trouble_.on_error(reply.now_ms, route_.receiver.side,
                                   {ErrorCode::unknown_partition, "'" + pair_->target + "' has not grown yet"});
     });
+}
+
+// Both topics order a key's records alike only if the target knows every number of partitions that has placed them.
+void TopicCopy::pass_on_growth() {
+    pairing_trouble_.on_success();
+    if (!pair_->is_source_compacted || route_.receiver.side == Side::system || route_.receiver.is_release_0_2) return;
+    std::string counts = std::to_string(partitions_.size());
+    for (const auto& [key, value] : config_) {
+        if (key == kGrownFrom) counts = merge_grown_from(value, counts, pair_->target_partitions);
+    }
+    counts = merge_grown_from(counts, target_grown_from_, pair_->target_partitions);
+    if (counts == kNeverGrown || counts == target_grown_from_ || counts == refused_grown_from_) return;
+    // No key may arrive before, since the target would take it for a stray one.
+    pairing_.start(AlterTopicRequest{pair_->target, {{kGrownFrom, counts}}},
+                   [this, counts, partitions = std::exchange(pair_->target_partitions, 0)](const Reply& reply) {
+                       pair_->target_partitions = partitions;
+                       if (reply.status().code == ErrorCode::not_authorized) refused_grown_from_ = counts;
+                   });
 }
 
 bool TopicCopy::is_caught_up() const {

@@ -61,6 +61,7 @@ class TopicCopy {
     void on_target(const TopicInfo& target);
     void find_earlier_copy(std::uint32_t partition, std::uint32_t target_partitions);
     void adopt_target(std::uint32_t target_partitions);
+    void pass_on_growth();
     void on_topic_reply(const Reply& reply);
 
     const LinkRoute& route_;
@@ -71,7 +72,7 @@ class TopicCopy {
     bool is_source_empty_ = true;
     std::uint64_t looked_ms_ = 0, paired_ms_ = 0;
 
-    std::string target_grown_from_;
+    std::string target_grown_from_, refused_grown_from_;
     bool does_target_fit_ = false;
     RequestChannel::Call look_, pairing_;
     Trouble look_trouble_, pairing_trouble_;
