@@ -42,6 +42,8 @@ class Flow {
     bool is_clogged(Moment& moment) const { return oversize_bytes() == 0 && pacer_.is_clogged(moment); }
     // See FarContext::find_pushed.
     const TopicPair* find_pair(std::uint64_t source, PartitionIndex partition) const;
+    const LinkRoute& route() const { return route_; }
+    const std::map<std::string, TopicCopy>& topics() const { return topics_; }
     std::size_t partition_count() const;
     std::uint64_t buffered_bytes() const;
     std::uint64_t oversize_bytes() const { return writer_.oversize_bytes(); }

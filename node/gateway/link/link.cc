@@ -62,6 +62,8 @@ void Link::poll(Moment& moment, const Backlogs& rivals, const All& all) {
         oversize_bytes += flow->oversize_bytes();
         is_clogged = is_clogged || (is_connected_ && flow->is_clogged(moment));
     }
+    if (const auto& [push, pull] = flows_; is_connected_ && push && pull && !system_)
+        values_.poll(moment, *push, *pull);
     uplink_.send(moment, oversize_bytes);
     // Only a new connection gets rid of what is queued, and it begins with a small window.
     if (is_clogged && uplink_.is_ready()) {
@@ -92,6 +94,7 @@ bool Link::knows_own_mesh(Moment& moment) {
 void Link::follow_connection() {
     if (is_connected_ == uplink_.is_ready()) return;
     is_connected_ = uplink_.is_ready();
+    if (!is_connected_) values_.on_disconnect();
     const bool is_other_mesh = !far_.mesh_id.empty() && far_.mesh_id != uplink_.far_mesh();
     far_.mesh_id = uplink_.far_mesh();
     far_.is_release_0_2 = uplink_.is_release_0_2();
@@ -159,6 +162,7 @@ LinkStatus Link::status(std::uint64_t now_ms, std::uint64_t wall_ms) const {
     LinkStatus status;
     status.id = definition_.id;
     status.remote_mesh = far_.mesh_id;
+    status.divergence = values_.divergence();
     if (const auto at_ms = uplink_.last_response_ms()) status.last_contact_ms = to_wall_ms(*at_ms, now_ms, wall_ms);
     status.stall = uplink_.stall() ? uplink_.stall() : hello_trouble_.stall(now_ms);
     for (const std::optional<Flow>& flow : flows_)

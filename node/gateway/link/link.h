@@ -11,6 +11,7 @@
 #include "node/gateway/link/flow.h"
 #include "node/gateway/link/link_notes.h"
 #include "node/gateway/link/uplink.h"
+#include "node/gateway/link/values/value_checks.h"
 
 namespace sedge::gateway::link {
 
@@ -63,6 +64,7 @@ class Link {
     bool is_connected_ = false;
     std::array<std::optional<Flow>, 2> flows_;  // push, pull
     LinkNotes notes_{definition_, tuning_, local_.channel};
+    ValueChecks values_;
     std::deque<Sample> samples_;
 };
 
