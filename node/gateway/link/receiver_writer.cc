@@ -46,7 +46,10 @@ void ReceiverWriter::poll(Moment& moment, const PartitionCopies& copies) {
 }
 
 void ReceiverWriter::read_cursors(Moment& moment, const PartitionCopies& copies) {
-    if (cursors_.size() >= kMaxCursorReads) return;
+    // Each audit of a source reads batches at both sides.
+    const auto audits =
+        static_cast<std::size_t>(std::ranges::count(copies, PartitionCopy::Stage::audit, &PartitionCopy::stage));
+    if (cursors_.size() + audits >= kMaxCursorReads) return;
     PartitionCopies waiting, idle;
     for (const auto& copy : copies) {
         if (!copy->may_act(moment)) continue;
@@ -57,7 +60,7 @@ void ReceiverWriter::read_cursors(Moment& moment, const PartitionCopies& copies)
     FairQueue::sort(waiting, piece_bytes());
     std::stable_partition(waiting.begin(), waiting.end(), [](const auto& copy) { return copy->is_behind(); });
     for (const auto& copy : waiting)
-        if (cursors_.size() < kMaxCursorReads) read_cursor(copy);
+        if (cursors_.size() + audits < kMaxCursorReads) read_cursor(copy);
     for (const auto& copy : idle) {
         if (cursors_.size() >= kMaxAudits) return;
         copy->start_over();

@@ -42,6 +42,7 @@ bool PartitionCopy::may_act(Moment& moment) const {
 
 void PartitionCopy::on_disconnect() {
     if (pieces_in_flight_ != 0 || stage_ == Stage::probe || stage_ == Stage::start) start_over();
+    if (route_.source.side == Side::system) lose_position();  // only its records show that it was put back
     has_caught_up_ = false;
     drop_batches();
     read_ahead_.clear();
@@ -58,6 +59,7 @@ void PartitionCopy::start_over() {
     pair_->growth.release(index_);
     search_.reset();
     ancestors_history_.reset();
+    source_audit_.cancel();
     target_epochs_.forget();
     drop_batches();
     read_ahead_.clear();
@@ -146,10 +148,31 @@ void PartitionCopy::locate(std::uint64_t now_ms) {
     const Knowledge knowledge = route_.source.is_release_0_2      ? Knowledge::last_epoch
                                 : history_.is_whole(name().tag()) ? Knowledge::whole
                                                                   : Knowledge::partial;
-    search_.emplace(std::move(known), knowledge);
-    searched_epoch_ = leader_epoch_;
-    sought_ = Sought::position;
-    stage_ = Stage::probe;
+    const auto search = [this, known, knowledge] {
+        search_.emplace(known, knowledge);
+        searched_epoch_ = source_audit_.in_generation(leader_epoch_);
+        sought_ = Sought::position;
+        stage_ = Stage::probe;
+    };
+    if (route_.source.side != Side::system) return search();
+    stage_ = Stage::audit;
+    source_audit_.start(known.back().epoch, [this, search](std::uint64_t later_ms, const auto& fork, Side side) {
+        if (fork.ok()) return *fork && begin_generation(later_ms, **fork) ? void() : search();
+        pair_->is_source_in_doubt |= fork.status().code == ErrorCode::unknown_topic;
+        reading_.on_error(later_ms, side, fork.status());
+        lose_position();
+    });
+}
+
+bool PartitionCopy::begin_generation(std::uint64_t now_ms, const ReadPosition& fork) {
+    if (!source_audit_.begin_generation()) return false;
+    reading_.on_success();
+    may_have_early_gap_ = false;
+    first_offset_ = start_ = {};
+    end_ = fork.next + 1;  // so that the next fetch does not wait
+    resume_at({fork.next, source_audit_.in_generation(fork.last_epoch)});
+    located_ms_ = now_ms;
+    return true;
 }
 
 void PartitionCopy::locate_without_cursor(std::uint64_t now_ms) {
@@ -206,8 +229,14 @@ void PartitionCopy::on_searched(std::uint64_t now_ms, const HistorySearch::Found
     }
     ReadPosition position = found.position;
     // A leader never serves less than before in one epoch, unless its machine was resumed from a snapshot.
-    const auto is_ahead = [&](const EpochEnd& each) { return each.epoch == leader_epoch_ && each.end > end_; };
-    if (position.last_epoch == leader_epoch_ && std::ranges::any_of(history_.epochs_of(name().tag()), is_ahead)) {
+    const Epoch leading = route_.source.side == Side::system ? position.last_epoch : leader_epoch_;
+    const auto is_ahead = [&](const EpochEnd& each) { return each.epoch == leading && each.end > end_; };
+    if (position.last_epoch == leading && std::ranges::any_of(history_.epochs_of(name().tag()), is_ahead)) {
+        if (begin_generation(now_ms, position)) {
+            ++missed_;  // no copy has told where the two part
+            gap_ms_ = now_ms;
+            return;
+        }
         lose_position();
         return reading_.on_stall(now_ms, "source_rewound",
                                  "partition " + std::to_string(index_.value) + " of '" + pair_->source +
@@ -268,7 +297,7 @@ void PartitionCopy::on_described(std::uint64_t now_ms, const PartitionInfo& sour
 
 void PartitionCopy::on_leader_epoch(Epoch epoch) {
     if (epoch == Epoch{} || std::exchange(leader_epoch_, epoch) == epoch) return;
-    if (epoch != position_.last_epoch) lose_position();
+    if (source_audit_.in_generation(epoch) != position_.last_epoch) lose_position();
 }
 
 std::optional<RequestBody> PartitionCopy::question() const {
@@ -321,6 +350,7 @@ void PartitionCopy::on_fetched(std::uint64_t now_ms, const FetchedPart& part, Bu
     lag_before_doubt_ = 0;
     if (stage_ == Stage::records && !confirm_gap(now_ms)) return;
     if (batches.empty()) return search_ ? on_probe(now_ms, part, nullptr) : reading_.on_success();
+    source_audit_.stamp_generation(batches);
     const auto run = verify_run(batches, fetch_offset());
     if (!run.ok()) return reading_.on_error(now_ms, route_.source.side, run.status());
     if (search_) return on_probe(now_ms, part, &run->first);

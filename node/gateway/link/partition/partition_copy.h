@@ -25,6 +25,7 @@
 #include "node/gateway/link/partition/history_search.h"
 #include "node/gateway/link/partition/missed_deletes.h"
 #include "node/gateway/link/partition/read_ahead.h"
+#include "node/gateway/link/partition/source_audit.h"
 #include "node/gateway/link/partition/target_epochs.h"
 #include "node/gateway/link/route.h"
 #include "node/gateway/link/topic_pair.h"
@@ -43,7 +44,7 @@ struct Piece {
 class PartitionCopy {
   public:
     // What the copy waits for. Pieces may be in flight at any stage but the first.
-    enum class Stage : std::uint8_t { cursor, start, probe, records };
+    enum class Stage : std::uint8_t { cursor, audit, start, probe, records };
 
     PartitionCopy(const LinkRoute& route, std::shared_ptr<TopicPair> pair, const PartitionInfo& source);
 
@@ -118,6 +119,8 @@ class PartitionCopy {
   private:
     SourceName name() const { return {route_.source.mesh_id, pair_->source_id, index_}; }
     void locate(std::uint64_t now_ms);
+    // False unless the source is Kafka, which may have given the offsets from `fork` on to other records.
+    bool begin_generation(std::uint64_t now_ms, const ReadPosition& fork);
     void locate_without_cursor(std::uint64_t now_ms);
     void on_searched(std::uint64_t now_ms, const HistorySearch::Found& found);
     void resume_at(const ReadPosition& position);
@@ -158,6 +161,7 @@ class PartitionCopy {
     bool is_located_ = false, was_located_ = false;
     std::uint64_t located_ms_ = 0;
     std::optional<HistorySearch> search_;
+    SourceAudit source_audit_{route_, *pair_, index_};
     // The search finds the position, only confirms it, or finds what is left of the log at the link's start.
     enum class Sought : std::uint8_t { position, confirmation, start } sought_ = Sought::position;
     Epoch leader_epoch_;    // as last described
