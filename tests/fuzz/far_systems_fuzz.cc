@@ -1,5 +1,5 @@
-// What a link reads from Kafka and from a proxy, and what stores its cursors and the invitations. mqtt_packets_fuzz.cc
-// has the packets of a broker, and sedge-far-sim garbles whole conversations.
+// What a link reads from Kafka, a broker and a proxy, and what stores its cursors and the invitations.
+// sedge-far-sim garbles whole conversations.
 #include "client/cli/link/invitation_file.h"
 #include "node/core/invitations/invitation_register.h"
 #include "node/gateway/far_systems/base/cursor_book.h"
@@ -10,6 +10,7 @@
 #include "node/gateway/kafka/codec/writer.h"
 #include "node/gateway/link/partition/partition_copy.h"
 #include "node/gateway/link/proxy_connect.h"
+#include "node/gateway/mqtt/codec/packet_decoder.h"
 #include "schema/batch/crc32c.h"
 #include "tests/fuzz/fuzz_input.h"
 
@@ -51,6 +52,12 @@ void fuzz_response(ByteView bytes) {
     }
 }
 
+void fuzz_broker_packets(ByteView bytes) {
+    auto decoder = gateway::mqtt::PacketDecoder::of_broker(gateway::mqtt::Version::v5);
+    while (std::holds_alternative<gateway::mqtt::Packet>(decoder.next(bytes))) {
+    }
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -58,6 +65,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     const std::string_view text = as_text(bytes);
     fuzz_response(bytes);
     fuzz_fetched_batch(bytes);
+    fuzz_broker_packets(bytes);
+    node::StoredInvitation restored;
+    (void)node::import_claims(bytes, restored);
     (void)kafka::read_scram_challenge(text);
     (void)cli::parse_invitation(text);
     fuzz_require(link::proxy_response_bytes(text) <= size, "a proxy's response ends within its bytes");

@@ -31,7 +31,8 @@ std::string client_id_of(const FarContext& context) {
 }  // namespace
 
 std::string reason_text(mqtt::Reason reason, const mqtt::Properties& properties) {
-    const std::string name(to_string(reason));
+    const std::string name = to_string(reason).empty() ? "reason " + std::to_string(static_cast<int>(reason))
+                                                       : std::string(to_string(reason));
     return properties.reason_string ? name + " (" + printable(excerpt(*properties.reason_string)) + ")" : name;
 }
 
@@ -45,7 +46,7 @@ void MqttConnection::connect(mqtt::Version version) {
     stream_ = world_.connect(std::string(split_remote(address_).endpoint));
     terms_.version = version;
     sieve_ = PacketSieve(mqtt::kMaxPacketBytes);
-    decoder_ = mqtt::PacketDecoder::of_server(version);
+    decoder_ = mqtt::PacketDecoder::of_broker(version);
     const std::string client_id = client_id_of(context_);
     mqtt::Connect packet{version, client_id, link.pull.empty(), kFarKeepAliveS};
     if (!link.remote.user.empty()) packet.user_name = link.remote.user;
@@ -60,8 +61,8 @@ void MqttConnection::connect(mqtt::Version version) {
 void MqttConnection::read(Moment& moment, const OnPacket& on_packet, const PacketSieve::OnDropped& on_dropped) {
     sieve_.feed(
         stream_->receive(), [&](ByteView bytes) { decode(moment, bytes, on_packet); },
-        [&](mqtt::PacketId id) {
-            if (is_open_ && !failure_) on_dropped(id);
+        [&](const mqtt::Publish& dropped) {
+            if (is_open_ && !failure_) on_dropped(dropped);
         });
     if (std::exchange(must_fall_back_, false)) return connect(mqtt::Version::v311);
     if (const auto end = failure_ ? std::nullopt : stream_->end()) on_end(*end);

@@ -12,7 +12,8 @@
 namespace sedge::gateway::link {
 namespace {
 
-constexpr std::size_t kMaxIntakeBytes = 4U << 20U, kWaitingMessageBytes = 100, kRoundBytes = 512U << 10U;
+constexpr std::size_t kMaxIntakeBytes = 4U << 20U, kWaitingMessageBytes = 100, kPulledFramingBytes = 1'024,
+                      kRoundBytes = 512U << 10U;
 constexpr std::size_t kMaxRetainedTopicBytes = 8U << 20U;
 constexpr std::uint64_t kRulesMaxAgeMs = 5'000;
 constexpr std::string_view kBrokerTopic = "mqtt";
@@ -20,7 +21,7 @@ constexpr std::string_view kBrokerTopic = "mqtt";
 }  // namespace
 
 std::string broker_id_of(const LinkDefinition& link) {
-    return ("mqtt-" + link.name).substr(0, limits::kMaxMeshIdBytes);
+    return (std::string(kBrokerIdPrefix) + link.name).substr(0, limits::kMaxMeshIdBytes);
 }
 
 MqttIntake::MqttIntake(const FarContext& context, FarWorld& world)
@@ -40,6 +41,7 @@ bool MqttIntake::counts_as_retained(const mqtt::Publish& publish) {
 
 void MqttIntake::add(mqtt::Publish publish, mqtt::Version version) {
     if (version == mqtt::Version::v311) publish.retain = counts_as_retained(publish);
+    if (!mqtt::is_topic_name(publish.topic)) return add_lost(publish);
     const bool has_no_room = is_full() && trouble_.is_failing();
     if (publish.id == 0 && has_no_room) return void(gaps_ = {gaps_.records + 1, world_.wall_ms()});
     if (publish.id != 0 && (has_dropped_ = has_dropped_ || has_no_room)) return;
@@ -47,13 +49,15 @@ void MqttIntake::add(mqtt::Publish publish, mqtt::Version version) {
     // In a link that pushes, the prefix and the keys are about that direction.
     Message message{{},
                     (link.push.empty() ? mqtt_prefix_of(link, context_.own_mesh) : "") + std::string(publish.topic),
-                    publish.id};
+                    publish.id,
+                    publish.qos};
     // The broker may have queued messages for the filters of a link that this one has replaced.
     const bool is_wanted =
         std::ranges::any_of(link.pull, [&](const std::string& each) { return mqtt::matches(each, publish.topic); }) &&
         (!link.push.empty() || KeyMatcher(link.keys).matches(as_bytes(publish.topic)));
     if (is_wanted) {
         const RecordView& record = maker_.make(publish, world_.wall_ms(), {});
+        if (mqtt::batch_bytes_of(record) + kPulledFramingBytes > limits::kMaxBatchBytes) return add_lost(publish);
         BatchBuilder builder;
         builder.add(record.timestamp_ms, as_bytes(message.key), record.value, record.headers);
         message.batch = builder.finish();
@@ -63,11 +67,11 @@ void MqttIntake::add(mqtt::Publish publish, mqtt::Version version) {
     messages_.push_back(std::move(message));
 }
 
-void MqttIntake::add_too_large(mqtt::PacketId id) {
-    if (id != 0 && has_dropped_) return;
+void MqttIntake::add_lost(const mqtt::Publish& publish) {
+    if (publish.id != 0 && has_dropped_) return;
     gaps_ = {gaps_.records + 1, world_.wall_ms()};
     waiting_bytes_ += kWaitingMessageBytes;
-    messages_.push_back({{}, {}, id, true});
+    messages_.push_back({{}, {}, publish.id, publish.qos, true});
 }
 
 bool MqttIntake::is_full() const { return waiting_bytes_ >= kMaxIntakeBytes; }
@@ -81,7 +85,7 @@ void MqttIntake::forget_packet_ids() {
 void MqttIntake::poll(Moment& moment) {
     if (calls_.size() != 0) return;
     for (; !messages_.empty() && messages_.front().is_stored; messages_.pop_front()) {
-        if (messages_.front().id != 0) stored_.push_back(messages_.front().id);
+        if (messages_.front().id != 0) stored_.emplace_back(messages_.front().id, messages_.front().qos);
         waiting_bytes_ -= messages_.front().batch.size() + kWaitingMessageBytes;
     }
     if (!messages_.empty() && moment.has_reached(std::max(trouble_.due_ms(), pacer_.due_ms())))
@@ -185,7 +189,10 @@ void MqttIntake::write(const Slot& slot, const std::vector<std::size_t>& indexes
 }
 
 void MqttIntake::on_failure(std::uint64_t now_ms, const Status& error) {
-    trouble_.on_error(now_ms, Side::local, {error.code, "a pulled message cannot be stored: " + error.message});
+    trouble_.on_error(
+        now_ms, Side::local,
+        {error.code, "a pulled message cannot be stored: " + error.message +
+                         (error.code == ErrorCode::record_too_large ? "; raise its max_batch_bytes" : "")});
     rules_ms_.reset();
 }
 

@@ -26,17 +26,19 @@ std::string broker_id_of(const LinkDefinition& link);
 
 class MqttIntake {
   public:
+    using Receipt = std::pair<mqtt::PacketId, mqtt::QoS>;
+
     MqttIntake(const FarContext& context, FarWorld& world);
 
     void add(mqtt::Publish publish, mqtt::Version version);
     // Counts a gap, and acknowledges the message in its turn.
-    void add_too_large(mqtt::PacketId id);
+    void add_lost(const mqtt::Publish& publish);
     // The broker must wait. That is not so while this mesh cannot store, because only the push may free its disk: add()
     // then drops messages, which the broker sends again over the next connection unless they have QoS 0.
     bool is_busy() const { return is_full() && !trouble_.is_failing(); }
     bool needs_new_connection() const { return has_dropped_ && messages_.empty(); }
-    // The packet ids that are due for a PUBACK, in order.
-    std::vector<mqtt::PacketId> take_stored() { return std::exchange(stored_, {}); }
+    // The messages that are due for a PUBACK or a PUBREC, in order.
+    std::vector<Receipt> take_stored() { return std::exchange(stored_, {}); }
     // Packet ids end with their connection. The messages are stored all the same.
     void forget_packet_ids();
     void poll(Moment& moment);
@@ -47,6 +49,7 @@ class MqttIntake {
         Buffer batch;  // of its one record; empty if the link does not want it
         std::string key;
         mqtt::PacketId id = 0;  // 0: it needs no PUBACK
+        mqtt::QoS qos{};
         bool is_stored = false;
     };
     struct Target {
@@ -79,7 +82,7 @@ class MqttIntake {
     std::map<std::string, Target, std::less<>> targets_;
     std::deque<Message> messages_;
     std::size_t waiting_bytes_ = 0;
-    std::vector<mqtt::PacketId> stored_;
+    std::vector<Receipt> stored_;
     std::set<std::string, std::less<>> retained_topics_;
     std::size_t retained_topic_bytes_ = 0;
     std::uint64_t copied_records_ = 0;

@@ -50,7 +50,7 @@ void MqttSystem::Socket::advance(Moment& moment) {
     if (!system_.intake_.is_busy() || !is_open_)
         connection_.read(
             moment, [&](const mqtt::Packet& packet) { on_packet(moment.now_ms(), packet); },
-            [&](mqtt::PacketId id) { system_.intake_.add_too_large(id); });
+            [&](const mqtt::Publish& dropped) { system_.intake_.add_lost(dropped); });
     follow_opening();
     if (const auto& failure = connection_.failure(); failure && connection_.has_hung_up())
         push_.on_hang_up(failure->message);
@@ -59,7 +59,9 @@ void MqttSystem::Socket::advance(Moment& moment) {
         system_.subscriptions_.poll(moment, connection_);
         // A reply to a pushed message must find its subscription.
         if (!has_greeted_ && system_.subscriptions_.is_settled()) greet();
-        for (const mqtt::PacketId id : system_.intake_.take_stored()) connection_.queue(mqtt::Puback{id});
+        // A session that the link has taken over may have subscriptions of QoS 2.
+        for (const auto& [id, qos] : system_.intake_.take_stored())
+            qos == mqtt::QoS::exactly_once ? connection_.queue(mqtt::Pubrec{id}) : connection_.queue(mqtt::Puback{id});
         push_.poll(moment);
     }
     connection_.flush(moment);
@@ -79,8 +81,11 @@ void MqttSystem::Socket::on_packet(std::uint64_t now_ms, const mqtt::Packet& pac
     if (const auto* unsuback = std::get_if<mqtt::Unsuback>(&packet))
         return system_.subscriptions_.on_unsuback(*unsuback);
     if (std::holds_alternative<mqtt::Pingresp>(packet)) return has_greeted_ ? greet() : void();
-    const auto* publish = std::get_if<mqtt::Publish>(&packet);
-    if (publish != nullptr && publish->qos != mqtt::QoS::exactly_once && !publish->topic.empty())
+    if (const auto* release = std::get_if<mqtt::Pubrel>(&packet)) return connection_.queue(mqtt::Pubcomp{release->id});
+    // Mosquitto repeats it for a publish that the session's former client has left unfinished.
+    if (const auto* received = std::get_if<mqtt::Pubrec>(&packet)) return connection_.queue(mqtt::Pubrel{received->id});
+    if (std::holds_alternative<mqtt::Pubcomp>(packet)) return;
+    if (const auto* publish = std::get_if<mqtt::Publish>(&packet))
         return system_.intake_.add(*publish, connection_.terms().version);
     connection_.fail("not_mqtt", "sends a packet that the link has not asked for");
 }

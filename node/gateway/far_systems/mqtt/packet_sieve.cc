@@ -34,7 +34,7 @@ void PacketSieve::feed(ByteView input, const OnBytes& on_bytes, const OnDropped&
         const ByteView kept = part.first(std::min(part.size(), kLongestPublishStart - start_.size()));
         start_.insert(start_.end(), kept.begin(), kept.end());
         if (body_left_ != 0) continue;
-        on_dropped(dropped_id());
+        on_dropped({.qos = static_cast<mqtt::QoS>((header_.front() & kQosBits) >> 1U), .id = dropped_id()});
         header_.clear();
         start_ = {};
     }

@@ -13,7 +13,7 @@ namespace sedge::gateway::link {
 class PacketSieve {
   public:
     using OnBytes = std::function<void(ByteView)>;
-    using OnDropped = std::function<void(mqtt::PacketId)>;  // 0 for a message of QoS 0
+    using OnDropped = std::function<void(const mqtt::Publish&)>;  // with only its QoS and its id
 
     explicit PacketSieve(std::size_t max_packet_bytes) : max_packet_bytes_(max_packet_bytes) {}
 

@@ -22,6 +22,12 @@ PacketDecoder PacketDecoder::of_server(Version version, std::uint32_t max_packet
     return decoder;
 }
 
+PacketDecoder PacketDecoder::of_broker(Version version) {
+    PacketDecoder decoder = of_server(version);
+    decoder.sender_ = Sender::broker;
+    return decoder;
+}
+
 // MQTT 3.1 marks every repeated packet as a duplicate, not only a PUBLISH.
 std::uint8_t PacketDecoder::first_byte_of(ByteView packet) const {
     const auto byte = std::to_integer<unsigned>(packet[0]);

@@ -37,6 +37,8 @@ class PacketDecoder {
     // Decodes what a server sends.
     static PacketDecoder of_server(Version version, std::uint32_t max_packet_bytes = kMaxPacketBytes);
 
+    static PacketDecoder of_broker(Version version);
+
     // Removes the bytes of at most one packet from the front of `input`.
     //  - Packet: its views are valid until the next call, and no longer than `input`'s bytes.
     //  - NeedMore: `input` is now empty; the decoder has copied the start of a packet, if there was one.

@@ -9,12 +9,13 @@ namespace sedge::gateway::mqtt {
 
 void PacketFieldReader::fail(Reason reason, std::string_view cause) {
     if (!error_) error_ = DecodeError{reason, cause};
-    rest_ = {};
+    if (!reads_on_) rest_ = {};
 }
 
 ByteView PacketFieldReader::bytes(std::size_t count) {
     if (count > rest_.size()) {
         fail(Reason::malformed_packet, "the packet ends inside a field");
+        rest_ = {};
         return {};
     }
     const ByteView taken = rest_.first(count);
@@ -84,6 +85,27 @@ void PacketFieldReader::properties(PacketType carrier, Properties& values) {
             "the response topic is not a valid topic name");
     require(!values.authentication_data || values.authentication_method, Reason::protocol_error,
             "authentication data needs an authentication method");
+}
+
+void PacketFieldReader::valid_properties(PacketType carrier, Properties& values) {
+    PacketFieldReader list(bytes(varint()));
+    list.reads_on_ = true;
+    for (bool is_known = true; is_known && !list.is_done(); list.error_.reset()) {
+        const std::uint32_t id = list.varint();
+        is_known = false;
+        for_each_property(values, [&](const PropertyRule& rule, auto& member) {
+            if (rule.id != id) return;
+            is_known = true;
+            list.property(rule, member);
+            if (!list.error_ && rule.carriers.contains(carrier)) return;
+            if constexpr (requires { member.pop_back(); }) {
+                member.pop_back();
+            } else {
+                member.reset();
+            }
+        });
+    }
+    if (values.response_topic && !is_topic_name(*values.response_topic)) values.response_topic.reset();
 }
 
 }  // namespace sedge::gateway::mqtt

@@ -27,6 +27,8 @@ class PacketFieldReader {
     std::string_view string();
     ByteView rest() { return bytes(rest_.size()); }
     void properties(PacketType carrier, Properties& values);
+    // Leaves out the invalid ones, and all behind one whose length is not known.
+    void valid_properties(PacketType carrier, Properties& values);
 
     void fail(Reason reason, std::string_view cause);
     void require(bool holds, Reason reason, std::string_view cause) {
@@ -46,6 +48,7 @@ class PacketFieldReader {
 
     ByteView rest_;
     std::optional<DecodeError> error_;
+    bool reads_on_ = false;  // behind an invalid value
 };
 
 }  // namespace sedge::gateway::mqtt

@@ -73,7 +73,7 @@ class BodyParser {
     bool is_v5() const { return version_ == Version::v5; }
 
     void read_properties(Properties& values) {
-        if (is_v5()) in_.properties(type_, values);
+        if (is_v5()) sender_ == Sender::broker ? in_.valid_properties(type_, values) : in_.properties(type_, values);
     }
 
     PacketId read_id() {
@@ -84,7 +84,7 @@ class BodyParser {
 
     Reason read_reason() {
         const auto code = in_.integer<std::uint8_t>();
-        in_.require(may_carry_reason(type_, code), Reason::protocol_error,
+        in_.require(sender_ == Sender::broker || may_carry_reason(type_, code), Reason::protocol_error,
                     "a reason code is unknown, or not for this type of packet");
         return static_cast<Reason>(code);
     }
@@ -168,6 +168,13 @@ class BodyParser {
         packet.qos = qos_of(flags_ >> kQosShift, Reason::malformed_packet);
         packet.retain = (flags_ & kRetainFlag) != 0;
         packet.duplicate = (flags_ & kDuplicateFlag) != 0;
+        if (sender_ == Sender::broker) {
+            packet.topic = in_.binary();
+            if (packet.qos != QoS::at_most_once) packet.id = read_id();
+            read_properties(packet.properties);
+            packet.payload = in_.rest();
+            return;
+        }
         in_.require(!packet.duplicate || packet.qos != QoS::at_most_once, Reason::malformed_packet,
                     "a PUBLISH with QoS 0 is marked as a duplicate");
         packet.topic = in_.string();

@@ -222,6 +222,8 @@ struct Auth {
 using Packet = std::variant<Connect, Connack, Publish, Puback, Pubrec, Pubrel, Pubcomp, Subscribe, Suback, Unsubscribe,
                             Unsuback, Pingreq, Pingresp, Disconnect, Auth>;
 
-enum class Sender : std::uint8_t { client, server };
+// A broker is another maker's server. It may use any reason code, and pass on what its clients should not have sent. A
+// PUBLISH then lacks its invalid properties, and its topic is not checked.
+enum class Sender : std::uint8_t { client, server, broker };
 
 }  // namespace sedge::gateway::mqtt
