@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "node/gateway/session/batch_queue.h"
 #include "schema/util/utf8.h"
 
 namespace sedge::gateway::link {
@@ -23,7 +24,7 @@ std::vector<DeadLetters::Bundle> DeadLetters::bundles_of(const FarPiece& piece) 
     (void)for_each_record(piece.batch, [&](Offset offset, const RecordView& record) {
         const auto refused = piece.refused.find(offset);
         if (refused == piece.refused.end() || refusals_.is_lettered(piece.place_of(offset))) return true;
-        if (builder.size_bytes() + record.value.value_or(ByteView()).size() > kLetterBatchBytes) close();
+        if (builder.size_bytes() + BatchQueue::packed_bytes(record) > kLetterBatchBytes) close();
         const std::string source =
             to_string(RecordOrigin{piece.step.mesh_id, piece.step.topic, piece.step.partition, offset});
         std::vector<RecordHeader> headers = record.headers;
@@ -32,6 +33,11 @@ std::vector<DeadLetters::Bundle> DeadLetters::bundles_of(const FarPiece& piece) 
         headers.insert(headers.end(), {{"sedge.link", as_bytes(context_.link.name)},
                                        {"sedge.source", as_bytes(source)},
                                        {"sedge.cause", as_bytes(refused->second.message)}});
+        // A record at the limits of every topic has no space for them.
+        if (headers.size() > limits::kMaxVersion2Headers ||
+            BatchQueue::packed_bytes({record.timestamp_ms, record.key, record.value, headers}) + kVersion2HeaderBytes >
+                limits::kMaxRecordBytes)
+            headers.resize(headers.size() - 3);
         builder.add(record.timestamp_ms, record.key, record.value, headers);
         bundles.back().places.push_back(piece.place_of(offset));
         return true;

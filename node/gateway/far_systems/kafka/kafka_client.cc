@@ -81,7 +81,10 @@ Status far_status(KafkaError error, const std::string& subject) {
         case record_list_too_large:
             return {ErrorCode::record_too_large, "it is larger than max.message.bytes of the " + subject};
         case invalid_timestamp:
-            return {ErrorCode::invalid_record, "its timestamp is too far from the broker's clock for the " + subject};
+            return {ErrorCode::invalid_config, "a record's timestamp is too far from the broker's clock for the " +
+                                                   subject +
+                                                   "; correct the clock that is wrong, or raise the topic's "
+                                                   "message.timestamp.before.max.ms or after.max.ms"};
         case corrupt_message:
         case invalid_record:
             return {ErrorCode::invalid_record,

@@ -17,6 +17,24 @@ constexpr std::uint16_t kFarKeepAliveS = 600;
 constexpr std::uint32_t kFarSessionS = 30 * 86'400;
 constexpr std::uint16_t kPulledInFlight = 1'024;
 
+bool may_be_about_message(mqtt::Reason reason) {
+    using enum mqtt::Reason;
+    constexpr std::array kOfConnection{session_taken_over,
+                                       server_shutting_down,
+                                       server_busy,
+                                       not_authorized,
+                                       quota_exceeded,
+                                       message_rate_too_high,
+                                       receive_maximum_exceeded,
+                                       keep_alive_timeout,
+                                       administrative_action,
+                                       connection_rate_exceeded,
+                                       maximum_connect_time,
+                                       use_another_server,
+                                       server_moved};
+    return std::ranges::count(kOfConnection, reason) == 0;
+}
+
 // Brokers need not take ids of more than 23 characters, so a long name becomes a hash.
 std::string client_id_of(const FarContext& context) {
     constexpr std::size_t kMeshCharacters = 8, kNameCharacters = 8;
@@ -82,7 +100,7 @@ void MqttConnection::decode(Moment& moment, ByteView input, const OnPacket& on_p
             on_connack(*connack);
         } else if (const auto* last = std::get_if<mqtt::Disconnect>(packet)) {
             const bool is_taken_over = last->reason == mqtt::Reason::session_taken_over;
-            has_hung_up_ = !is_taken_over && last->reason != mqtt::Reason::server_shutting_down;
+            has_hung_up_ = may_be_about_message(last->reason);
             fail(is_taken_over ? "client_id_taken" : "unreachable",
                  "ends the connection: " + reason_text(last->reason, last->properties) +
                      (is_taken_over ? "; give each link its own --remote-client-id" : ""));

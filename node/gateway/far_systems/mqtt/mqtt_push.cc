@@ -19,6 +19,14 @@ PlaceMarks place_of_broker(const LinkDefinition& link) {
     return {place_mark(std::to_string(link.created_ms)), place_mark(link.remotes.front() + " " + link.as)};
 }
 
+// Only these prove that no later attempt will do. A permission or a quota may change.
+std::optional<ErrorCode> fault_of_record(mqtt::Reason reason) {
+    using enum mqtt::Reason;
+    if (reason == packet_too_large) return ErrorCode::record_too_large;
+    return reason == topic_name_invalid || reason == payload_format_invalid ? std::optional(ErrorCode::invalid_record)
+                                                                            : std::nullopt;
+}
+
 std::uint64_t cost_us(std::uint64_t amount, std::uint64_t per_second) {
     return per_second == 0 ? 0 : amount * 1'000'000 / per_second;
 }
@@ -118,7 +126,7 @@ void MqttPush::publish(Moment& moment) {
         connection_.queue(*publish);
         const std::size_t bytes = mqtt::encoded_size(connection_.terms().version, *publish);
         if (in_flight_.empty()) progress_ms_ = moment.now_ms();
-        in_flight_.push_back({unsent_.front(), offset, bytes, is_alone});
+        in_flight_.push_back({unsent_.front(), offset, printable(excerpt(publish->topic)), bytes, is_alone});
         paid_until_us_ = std::max(paid_until_us_, now_us - std::min(now_us, kMessageSlackUs)) +
                          std::max({cost_us(1, context_.link.remote.message_rate),
                                    cost_us(1, profile_.messages_per_second * kServicePercent / 100),
@@ -140,17 +148,17 @@ void MqttPush::on_puback(const mqtt::Puback& puback) {
     } else {
         using enum mqtt::Reason;
         const std::string cause = "the broker refuses it as " + reason_text(puback.reason, puback.properties);
-        if (puback.reason == not_authorized || puback.reason == topic_name_invalid ||
-            puback.reason == payload_format_invalid) {
-            queue_.refuse(
-                now_ms_, *message.piece, message.offset,
-                {puback.reason == not_authorized ? ErrorCode::not_authorized : ErrorCode::invalid_record, cause});
+        if (const auto fault = fault_of_record(puback.reason)) {
+            queue_.refuse(now_ms_, *message.piece, message.offset, {*fault, cause});
         } else if (!message.piece->has_failed) {
             // It may pass later. Going alone, it is not overtaken again and again by its successors.
             memory_.refusals.suspect(message.piece->place_of(message.offset), message.offset);
             queue_.fail(message.piece->source,
-                        {ErrorCode::busy,
-                         "the record at offset " + std::to_string(message.offset.value) + " has to wait: " + cause});
+                        {puback.reason == not_authorized ? ErrorCode::not_authorized : ErrorCode::busy,
+                         "the record at offset " + std::to_string(message.offset.value) + " has to wait: " + cause +
+                             (puback.reason == not_authorized
+                                  ? "; let the link publish to '" + message.topic + "', or leave that out with --key"
+                                  : "")});
         }
     }
     for (; !in_flight_.empty() && in_flight_.front().is_acknowledged; in_flight_.pop_front(), ++first_number_) {

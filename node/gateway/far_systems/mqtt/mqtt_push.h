@@ -47,6 +47,7 @@ class MqttPush {
     struct Message {
         PieceQueue::Piece piece;
         Offset offset;
+        std::string topic;  // for an error
         std::size_t bytes = 0;
         bool is_alone = false, is_acknowledged = false, is_accepted = false;
     };
