@@ -35,6 +35,8 @@ bool may_be_about_message(mqtt::Reason reason) {
     return std::ranges::count(kOfConnection, reason) == 0;
 }
 
+}  // namespace
+
 // Brokers need not take ids of more than 23 characters, so a long name becomes a hash.
 std::string client_id_of(const FarContext& context) {
     constexpr std::size_t kMeshCharacters = 8, kNameCharacters = 8;
@@ -42,11 +44,9 @@ std::string client_id_of(const FarContext& context) {
     if (!options.client_id.empty()) return options.client_id;
     if (remote_profile(options.profile).has_device_topics) return std::string(azure_device_of(options.user));
     const std::string& name = context.link.name;
-    return "sedge-" + context.own_mesh.substr(0, kMeshCharacters) + "-" +
-           (name.size() <= kNameCharacters ? name : std::to_string(place_mark(name)).substr(0, kNameCharacters));
+    return "sedge-" + std::string(mqtt_session_mesh_of(context.link, context.own_mesh).substr(0, kMeshCharacters)) +
+           "-" + (name.size() <= kNameCharacters ? name : std::to_string(place_mark(name)).substr(0, kNameCharacters));
 }
-
-}  // namespace
 
 std::string reason_text(mqtt::Reason reason, const mqtt::Properties& properties) {
     const std::string name = to_string(reason).empty() ? "reason " + std::to_string(static_cast<int>(reason))
@@ -137,8 +137,13 @@ void MqttConnection::on_connack(const mqtt::Connack& connack) {
         const Status echo = check_no_mqtt_echo(context_.link, context_.own_mesh);
         if (!echo.ok()) return fail("would_echo", "lacks MQTT 5, and " + echo.message);
     }
-    terms_ = {terms_.version, connack.session_present, properties.receive_maximum.value_or(UINT16_MAX),
-              properties.maximum_packet_size.value_or(UINT32_MAX), properties.retain_available != 0};
+    terms_ = {terms_.version,
+              connack.session_present,
+              properties.receive_maximum.value_or(UINT16_MAX),
+              properties.maximum_packet_size.value_or(UINT32_MAX),
+              properties.retain_available != 0,
+              terms_.version == mqtt::Version::v5 && properties.subscription_ids_available != 0 &&
+                  context_.link.remote.profile.empty()};
     const std::uint64_t keep_alive_s = properties.server_keep_alive_s.value_or(0);
     ping_every_ms_ = (keep_alive_s == 0 ? kFarKeepAliveS : keep_alive_s) * 1'000 / 2;
     is_open_ = true;

@@ -22,8 +22,10 @@ struct BrokerTerms {
     std::size_t max_in_flight = UINT16_MAX;
     std::size_t max_packet_bytes = SIZE_MAX;
     bool retains = true;
+    bool has_subscription_ids = false;
 };
 
+std::string client_id_of(const FarContext& context);
 // "not_authorized", with the broker's own words if it has sent any.
 std::string reason_text(mqtt::Reason reason, const mqtt::Properties& properties);
 

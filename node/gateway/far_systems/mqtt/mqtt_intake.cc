@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::size_t kMaxIntakeBytes = 4U << 20U, kWaitingMessageBytes = 100, kPulledFramingBytes = 1'024,
                       kRoundBytes = 512U << 10U;
-constexpr std::size_t kMaxRetainedTopicBytes = 8U << 20U;
+
 constexpr std::uint64_t kRulesMaxAgeMs = 5'000;
 constexpr std::string_view kBrokerTopic = "mqtt";
 
@@ -32,15 +32,7 @@ MqttIntake::MqttIntake(const FarContext& context, FarWorld& world)
       trouble_(context.tuning),
       pacer_(context.link, context.tuning) {}
 
-bool MqttIntake::counts_as_retained(const mqtt::Publish& publish) {
-    if (!publish.retain) return retained_topics_.contains(publish.topic);
-    if (retained_topic_bytes_ < kMaxRetainedTopicBytes && retained_topics_.emplace(publish.topic).second)
-        retained_topic_bytes_ += publish.topic.size() + kWaitingMessageBytes;
-    return true;
-}
-
 void MqttIntake::add(mqtt::Publish publish, mqtt::Version version) {
-    if (version == mqtt::Version::v311) publish.retain = counts_as_retained(publish);
     if (!mqtt::is_topic_name(publish.topic)) return add_lost(publish);
     const bool has_no_room = is_full() && trouble_.is_failing();
     if (publish.id == 0 && has_no_room) return void(gaps_ = {gaps_.records + 1, world_.wall_ms()});
@@ -53,9 +45,11 @@ void MqttIntake::add(mqtt::Publish publish, mqtt::Version version) {
                     publish.qos};
     // The broker may have queued messages for the filters of a link that this one has replaced.
     const bool is_wanted =
+        !repeats_.is_repeat(publish, version) &&
         std::ranges::any_of(link.pull, [&](const std::string& each) { return mqtt::matches(each, publish.topic); }) &&
         (!link.push.empty() || KeyMatcher(link.keys).matches(as_bytes(publish.topic)));
     if (is_wanted) {
+        publish.retain = publish.retain || repeats_.was_retained(publish.topic);
         const RecordView& record = maker_.make(publish, world_.wall_ms(), {});
         if (mqtt::batch_bytes_of(record) + kPulledFramingBytes > limits::kMaxBatchBytes) return add_lost(publish);
         BatchBuilder builder;

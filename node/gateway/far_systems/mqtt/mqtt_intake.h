@@ -8,12 +8,13 @@
 #include <deque>
 #include <map>
 #include <optional>
-#include <set>
+
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "node/gateway/far_systems/base/far_world.h"
+#include "node/gateway/far_systems/mqtt/repeated_messages.h"
 #include "node/gateway/link/far_system.h"
 #include "node/gateway/link/pacer.h"
 #include "node/gateway/mqtt/base/message.h"
@@ -60,9 +61,7 @@ class MqttIntake {
     using Slot = std::pair<std::string, PartitionIndex>;
 
     bool is_full() const;
-    // A broker of 3.1.1 flags only what it had retained before the subscription. That value must not outlast newer
-    // ones.
-    bool counts_as_retained(const mqtt::Publish& publish);
+
     void begin_round(std::uint64_t now_ms);
     void read_rules(std::uint64_t now_ms);
     void describe(const std::string& topic, bool may_create);
@@ -83,8 +82,7 @@ class MqttIntake {
     std::deque<Message> messages_;
     std::size_t waiting_bytes_ = 0;
     std::vector<Receipt> stored_;
-    std::set<std::string, std::less<>> retained_topics_;
-    std::size_t retained_topic_bytes_ = 0;
+    RepeatedMessages repeats_;
     std::uint64_t copied_records_ = 0;
     bool has_dropped_ = false;  // a message of QoS 1, on this connection
     LinkGaps gaps_;

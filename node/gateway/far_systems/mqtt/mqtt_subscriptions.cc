@@ -13,15 +13,18 @@ void MqttSubscriptions::on_open(bool has_session) {
     unsubscribing_.clear();
     ask_ms_ = 0;
     is_settled_ = false;
+    for (auto& [name, filter] : filters_) filter.is_granted = false;
     if (has_session) return;
     is_tidy_ = true;
     // Nobody knows how many messages the lost session had.
-    if (std::ranges::any_of(filters_, [](const auto& each) { return each.second.is_granted; }))
+    if (is_subscribed_ || context_.link.memory.subscribed_as == client_id_of(context_))
         gaps_ = {gaps_.records + 1, world_.wall_ms()};
     filters_.clear();
 }
 
 void MqttSubscriptions::poll(Moment& moment, MqttConnection& connection) {
+    if (is_subscribed_ && context_.link.memory.subscribed_as != client_id_of(context_) && notes_.may_note(moment))
+        notes_.note({.subscribed_as = client_id_of(context_)});
     if (!asked_.empty() || !unsubscribing_.empty()) return;
     if (moment.has_reached(ask_ms_)) subscribe(connection);
     // Only then, so that no message falls between an old filter and a new one.
@@ -72,6 +75,7 @@ void MqttSubscriptions::subscribe(MqttConnection& connection) {
     const auto retained = link.from_end ? mqtt::RetainHandling::do_not_send : mqtt::RetainHandling::send_if_new;
     for (const auto& [packet_id, filters] : asked_) {
         mqtt::Subscribe packet{packet_id};
+        if (connection.terms().has_subscription_ids) packet.properties.subscription_ids = {kOwnSubscriptionId};
         for (const std::string& filter : filters)
             packet.entries.push_back({filter, mqtt::QoS::at_least_once, true, true, retained});
         connection.queue(packet);
@@ -84,7 +88,8 @@ void MqttSubscriptions::on_suback(std::uint64_t now_ms, const mqtt::Suback& suba
         const mqtt::Reason reason = i < suback.reasons.size() ? suback.reasons[i] : mqtt::Reason::unspecified_error;
         Filter& filter = filters_[asked.mapped()[i]];
         const std::uint64_t since_ms = filter.stall ? filter.stall->since_ms : now_ms;
-        filter = {reason == mqtt::Reason::granted_qos_1};
+        filter = {reason == mqtt::Reason::granted_qos_1 || reason == mqtt::Reason::granted_qos_2};
+        is_subscribed_ = is_subscribed_ || filter.is_granted;
         if (filter.is_granted) continue;
         const std::string name = "'" + printable(excerpt(asked.mapped()[i])) + "'";
         filter.stall =

@@ -1,6 +1,6 @@
 // A link's subscriptions in its session at the broker. Pure.
 //
-// A session that still has them is not subscribed again, because MQTT 3.1.1 would repeat all retained messages.
+// Each connection subscribes again, because a broker may have come back with an older copy of the session.
 #pragma once
 
 #include <cstdint>
@@ -11,8 +11,12 @@
 #include <vector>
 
 #include "node/gateway/far_systems/mqtt/mqtt_connection.h"
+#include "node/gateway/link/link_notes.h"
 
 namespace sedge::gateway::link {
+
+// Tells the link's subscriptions from those that a former client has left in the session.
+inline constexpr std::uint32_t kOwnSubscriptionId = 77;
 
 class MqttSubscriptions {
   public:
@@ -45,7 +49,9 @@ class MqttSubscriptions {
     std::uint64_t ask_ms_ = 0;
     std::set<mqtt::PacketId> unsubscribing_;
     bool is_settled_ = false;
-    bool is_tidy_ = false;  // the session has no filter that the link does not need
+    bool is_tidy_ = false;        // the session has no filter that the link does not need
+    bool is_subscribed_ = false;  // on some connection
+    LinkNotes notes_{context_.link, context_.tuning, context_.local};
     LinkGaps gaps_;
 };
 
