@@ -21,6 +21,7 @@ struct FarContext {
     const std::string& own_mesh;  // known before the first dial()
     // The pushed topic whose partition has this source_tag(); nullptr if there is none.
     std::function<const TopicPair*(std::uint64_t source, PartitionIndex partition)> find_pushed;
+    const std::vector<std::string>& pulled_filters;  // of all links of this mesh to MQTT brokers
 };
 
 class FarSystem {

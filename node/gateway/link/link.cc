@@ -21,7 +21,8 @@ LinkTuning tuning_for(const LinkDefinition& link, LinkTuning tuning) {
 
 }  // namespace
 
-Link::Link(LinkDefinition definition, RequestChannel& local, Dialer& dialer, const LinkTuning& tuning)
+Link::Link(LinkDefinition definition, RequestChannel& local, Dialer& dialer, const LinkTuning& tuning,
+           const std::vector<std::string>& pulled_filters)
     : definition_(std::move(definition)),
       tuning_(tuning_for(definition_, tuning)),
       uplink_(definition_, tuning_,
@@ -40,7 +41,7 @@ Link::Link(LinkDefinition definition, RequestChannel& local, Dialer& dialer, con
     const auto find_pushed = [this](std::uint64_t source, PartitionIndex partition) {
         return flows_[0] ? flows_[0]->find_pair(source, partition) : nullptr;
     };
-    system_ = dialer.far_system({definition_, tuning_, local, local_.mesh_id, find_pushed});
+    system_ = dialer.far_system({definition_, tuning_, local, local_.mesh_id, find_pushed, pulled_filters});
 }
 
 void Link::poll(Moment& moment, const Backlogs& rivals, const All& all) {

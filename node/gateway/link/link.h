@@ -22,7 +22,8 @@ class Link {
   public:
     using All = std::vector<std::unique_ptr<Link>>;
 
-    Link(LinkDefinition definition, RequestChannel& local, Dialer& dialer, const LinkTuning& tuning);
+    Link(LinkDefinition definition, RequestChannel& local, Dialer& dialer, const LinkTuning& tuning,
+         const std::vector<std::string>& pulled_filters);
     Link(const Link&) = delete;
     Link& operator=(const Link&) = delete;
 

@@ -15,12 +15,15 @@ LinkRunner::~LinkRunner() = default;
 void LinkRunner::set_links(const std::vector<LinkDefinition>& links) {
     std::erase_if(links_,
                   [&](const auto& link) { return std::ranges::count(links, link->id(), &LinkDefinition::id) == 0; });
+    pulled_filters_.clear();
     for (const LinkDefinition& definition : links) {
+        if (remote_kind_of(definition) == RemoteKind::mqtt)
+            pulled_filters_.insert(pulled_filters_.end(), definition.pull.begin(), definition.pull.end());
         const auto known = std::ranges::lower_bound(links_, definition.id, {}, &Link::id);
         if (known != links_.end() && (*known)->id() == definition.id)
             (*known)->alter(definition);
         else
-            links_.insert(known, std::make_unique<Link>(definition, local_, dialer_, tuning_));
+            links_.insert(known, std::make_unique<Link>(definition, local_, dialer_, tuning_, pulled_filters_));
     }
 }
 

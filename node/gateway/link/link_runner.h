@@ -47,6 +47,7 @@ class LinkRunner {
     RequestChannel& local_;
     Dialer& dialer_;
     const LinkTuning tuning_;
+    std::vector<std::string> pulled_filters_;   // see FarContext
     std::vector<std::unique_ptr<Link>> links_;  // by id
 };
 

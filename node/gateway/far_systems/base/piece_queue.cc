@@ -38,7 +38,7 @@ PieceQueue::Piece PieceQueue::admit(std::uint64_t now_ms, std::uint64_t correlat
     incomplete_.push_back(piece);
     if (piece->header.records == 0) return piece;
     const Status walked = for_each_record(piece->batch, [&](Offset offset, const RecordView& record) {
-        Status cause = screen(record);
+        Status cause = screen(record, piece->extension);
         if (cause.ok()) cause = memory_.refusals.find(now_ms, piece->place_of(offset)).value_or(Status{});
         if (cause.ok()) return true;
         return memory_.refusals.makes_letter(piece->refused.emplace(offset, std::move(cause)).first->second);

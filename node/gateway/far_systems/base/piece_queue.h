@@ -36,7 +36,7 @@ class PieceQueue {
   public:
     using Piece = std::shared_ptr<FarPiece>;
     // The cause, if the far side is known not to take such a record.
-    using Screen = std::function<Status(const RecordView&)>;
+    using Screen = std::function<Status(const RecordView&, const BatchExtension&)>;
 
     PieceQueue(const FarContext& context, PushMemory& memory, Answers& answers)
         : context_(context), memory_(memory), answers_(answers) {}

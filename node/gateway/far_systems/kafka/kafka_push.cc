@@ -122,7 +122,7 @@ void KafkaPush::end_session(const Status& error, const std::string& culprit) {
 
 void KafkaPush::on_produce(std::uint64_t correlation_id, const ProduceRequest& request, Buffer batch) {
     const RemoteProfile profile = remote_profile(context_.link.remote.profile);
-    const auto screen = [&profile](const RecordView& record) {
+    const auto screen = [&profile](const RecordView& record, const BatchExtension& /*way*/) {
         if (BatchQueue::packed_bytes(record) <= profile.max_message_bytes - kRequestFramingBytes) return Status{};
         return Status{ErrorCode::record_too_large,
                       "the service takes requests of " + std::to_string(profile.max_message_bytes) + " bytes"};

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "node/gateway/far_systems/mqtt/echo_marks.h"
 #include "node/gateway/mqtt/base/message.h"
 #include "schema/mqtt/topic_names.h"
 #include "schema/remote/remote_rules.h"
@@ -28,12 +29,14 @@ Status too_large_message(std::size_t bytes, std::size_t most) {
 }  // namespace
 
 FarMessages::FarMessages(const FarContext& context, const BrokerTerms& terms)
-    : terms_(terms),
+    : context_(context),
+      terms_(terms),
       profile_(remote_profile(context.link.remote.profile)),
       prefix_(mqtt_prefix_of(context.link, context.own_mesh)),
       device_(profile_.has_device_topics ? azure_device_of(context.link.remote.user) : "") {}
 
-std::optional<mqtt::Publish> FarMessages::make(const RecordView& record, std::uint64_t wall_ms) {
+std::optional<mqtt::Publish> FarMessages::make(const RecordView& record, const BatchExtension& way,
+                                               std::uint64_t wall_ms) {
     const mqtt::MqttMessage message(record);
     if (message.is_expired(message.age_ms_at(wall_ms))) return std::nullopt;
     if (profile_.has_device_topics) {
@@ -43,16 +46,28 @@ std::optional<mqtt::Publish> FarMessages::make(const RecordView& record, std::ui
         topic_.assign(prefix_).append(message.topic);
     }
     mqtt::Publish publish = message.to_publish(terms_.version, message.age_ms_at(wall_ms));
+    EchoMarks marks(publish);
     publish.topic = topic_;
     publish.qos = mqtt::QoS::at_least_once;
     publish.retain = message.retain && terms_.retains;
+    // Other messages go without the mark, since it costs 32 bytes.
+    const std::string_view origin = way.origin ? way.origin->mesh_id : context_.own_mesh;
+    const bool may_return = publish.retain || !marks.empty() || origin.starts_with(kBrokerIdPrefix) ||
+                            std::ranges::any_of(context_.pulled_filters, [this](const std::string& each) {
+                                return mqtt::matches(each, topic_);
+                            });
+    if (!may_return || terms_.version != mqtt::Version::v5) return publish;
+    if (!origin.starts_with(kBrokerIdPrefix)) marks.add(origin);
+    for (const std::string_view each : way.via) marks.add(each);
+    marks.add(context_.own_mesh);
+    marks.put(publish, marks_);
     return publish;
 }
 
-Status FarMessages::check(const RecordView& record, std::uint64_t wall_ms) {
+Status FarMessages::check(const RecordView& record, const BatchExtension& way, std::uint64_t wall_ms) {
     if (!record.key && !profile_.has_device_topics)
         return {ErrorCode::invalid_record, "it has no key, which would be its MQTT topic"};
-    std::optional<mqtt::Publish> publish = make(record, wall_ms);
+    std::optional<mqtt::Publish> publish = make(record, way, wall_ms);
     if (!publish) return {};
     const auto invalid = [this](const std::string& cause) {
         return Status{ErrorCode::invalid_record,

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "node/gateway/far_systems/mqtt/mqtt_connection.h"
+#include "schema/batch/batch_assembly.h"
 #include "schema/remote/remote_profiles.h"
 
 namespace sedge::gateway::link {
@@ -15,15 +16,16 @@ class FarMessages {
     // `terms` outlives this object.
     FarMessages(const FarContext& context, const BrokerTerms& terms);
 
-    Status check(const RecordView& record, std::uint64_t wall_ms);
+    Status check(const RecordView& record, const BatchExtension& way, std::uint64_t wall_ms);
     // Without a packet id; nullopt if the message has expired. Valid until the next call, and as long as the record.
-    std::optional<mqtt::Publish> make(const RecordView& record, std::uint64_t wall_ms);
+    std::optional<mqtt::Publish> make(const RecordView& record, const BatchExtension& way, std::uint64_t wall_ms);
 
   private:
+    const FarContext& context_;
     const BrokerTerms& terms_;
     const RemoteProfile profile_;
     const std::string prefix_, device_;
-    std::string topic_;
+    std::string topic_, marks_;
 };
 
 }  // namespace sedge::gateway::link

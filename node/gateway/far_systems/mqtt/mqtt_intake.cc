@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "node/gateway/far_systems/mqtt/echo_marks.h"
 #include "schema/batch/batch_assembly.h"
 #include "schema/mqtt/mqtt_rule.h"
 #include "schema/mqtt/topic_names.h"
@@ -43,13 +44,17 @@ void MqttIntake::add(mqtt::Publish publish, mqtt::Version version) {
                     (link.push.empty() ? mqtt_prefix_of(link, context_.own_mesh) : "") + std::string(publish.topic),
                     publish.id,
                     publish.qos};
+    const EchoMarks marks(publish);
     // The broker may have queued messages for the filters of a link that this one has replaced.
     const bool is_wanted =
-        !repeats_.is_repeat(publish, version) &&
+        !repeats_.is_repeat(publish, version) && !marks.has(context_.own_mesh) &&
         std::ranges::any_of(link.pull, [&](const std::string& each) { return mqtt::matches(each, publish.topic); }) &&
         (!link.push.empty() || KeyMatcher(link.keys).matches(as_bytes(publish.topic)));
     if (is_wanted) {
         publish.retain = publish.retain || repeats_.was_retained(publish.topic);
+        publish.topic = message.key;
+        std::string marked;
+        marks.put(publish, marked);
         const RecordView& record = maker_.make(publish, world_.wall_ms(), {});
         if (mqtt::batch_bytes_of(record) + kPulledFramingBytes > limits::kMaxBatchBytes) return add_lost(publish);
         BatchBuilder builder;

@@ -76,8 +76,8 @@ void MqttPush::answer_histories() {
 // --- Publishing ---
 
 void MqttPush::on_produce(std::uint64_t correlation_id, const ProduceRequest& request, Buffer batch) {
-    const auto screen = [this, wall_ms = world_.wall_ms()](const RecordView& record) {
-        return messages_.check(record, wall_ms);
+    const auto screen = [this, wall_ms = world_.wall_ms()](const RecordView& record, const BatchExtension& way) {
+        return messages_.check(record, way, wall_ms);
     };
     if (auto piece = queue_.admit(now_ms_, correlation_id, request, std::move(batch), screen))
         unsent_.push_back(std::move(piece));
@@ -120,7 +120,7 @@ void MqttPush::publish(Moment& moment) {
         const bool is_alone = memory_.refusals.must_go_alone(unsent_.front()->place_of(offset));
         if (!may_publish(moment, is_alone)) return;
         has_record_ = false;
-        std::optional<mqtt::Publish> publish = messages_.make(record_, wall_ms);
+        std::optional<mqtt::Publish> publish = messages_.make(record_, unsent_.front()->extension, wall_ms);
         if (!publish) continue;
         publish->id = static_cast<mqtt::PacketId>((first_number_ + in_flight_.size()) % kPublishIds + 1);
         connection_.queue(*publish);
