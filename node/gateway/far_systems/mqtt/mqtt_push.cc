@@ -1,4 +1,5 @@
 #include "node/gateway/far_systems/mqtt/mqtt_push.h"
+#include "node/gateway/mqtt/base/message.h"
 
 #include <algorithm>
 #include <string>
@@ -113,6 +114,18 @@ bool MqttPush::may_publish(Moment& moment, bool is_alone) const {
            moment.has_reached(paid_until_us_ / 1'000);
 }
 
+bool MqttPush::is_replaced_later(Offset offset) const {
+    const FarPiece& piece = *unsent_.front();
+    bool is_replaced = false;
+    (void)for_each_record(piece.batch, [&](Offset at, const RecordView& record) {
+        if (at <= offset || piece.refused.contains(at)) return true;
+        const mqtt::MqttMessage later(record);
+        is_replaced = later.retain && !later.expiry_s && later.topic == as_text(record_.key.value_or(ByteView()));
+        return !is_replaced;
+    });
+    return is_replaced;
+}
+
 void MqttPush::publish(Moment& moment) {
     const std::uint64_t wall_ms = world_.wall_ms(), now_us = moment.now_ms() * 1'000;
     while (find_next_record() && reader_) {
@@ -122,6 +135,12 @@ void MqttPush::publish(Moment& moment) {
         has_record_ = false;
         std::optional<mqtt::Publish> publish = messages_.make(record_, unsent_.front()->extension, wall_ms);
         if (!publish) continue;
+        if (publish->retain && !memory_.retained.allows(moment, publish->topic)) {
+            has_record_ = !is_replaced_later(offset);
+            if (has_record_) return;
+            publish->retain = false;  // or a topic that changes faster than the quota would never catch up
+        }
+        if (publish->retain) memory_.retained.on_sent(moment.now_ms(), publish->topic, profile_.retained_pause_ms);
         publish->id = static_cast<mqtt::PacketId>((first_number_ + in_flight_.size()) % kPublishIds + 1);
         connection_.queue(*publish);
         const std::size_t bytes = mqtt::encoded_size(connection_.terms().version, *publish);

@@ -14,6 +14,7 @@
 
 #include "node/gateway/far_systems/base/piece_queue.h"
 #include "node/gateway/far_systems/mqtt/far_messages.h"
+#include "node/gateway/far_systems/mqtt/retained_quota.h"
 
 namespace sedge::gateway::link {
 
@@ -27,6 +28,7 @@ struct MqttPushMemory : PushMemory {
     std::uint32_t hang_ups = 0;    // in a row, with that oldest message
     std::set<RecordPlace> blamed;  // for hang-ups, since the broker last accepted a message
     std::size_t largest_accepted_bytes = 0;
+    RetainedQuota retained;
 };
 
 class MqttPush {
@@ -57,6 +59,8 @@ class MqttPush {
     bool find_next_record();
     void publish(Moment& moment);
     bool may_publish(Moment& moment, bool is_alone) const;
+    // True if the piece has a later retained message for the topic of the record at hand.
+    bool is_replaced_later(Offset offset) const;
     void complete_pieces();
     Status blame(const Message& message, const std::string& cause);
     void watch_acknowledgements(Moment& moment);
