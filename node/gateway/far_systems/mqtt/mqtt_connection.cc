@@ -12,7 +12,7 @@ namespace sedge::gateway::link {
 namespace {
 
 // A broker counts only whole packets, and a large one takes minutes on a slow line. The link has its own, shorter test.
-constexpr std::uint16_t kFarKeepAliveS = 600;
+constexpr std::uint16_t kFarKeepAliveS = 600, kShortKeepAliveS = 60;
 // For so long the broker keeps what is to be pulled.
 constexpr std::uint32_t kFarSessionS = 30 * 86'400;
 constexpr std::uint16_t kPulledInFlight = 1'024;
@@ -54,8 +54,14 @@ std::string reason_text(mqtt::Reason reason, const mqtt::Properties& properties)
     return properties.reason_string ? name + " (" + printable(excerpt(*properties.reason_string)) + ")" : name;
 }
 
-MqttConnection::MqttConnection(const FarContext& context, FarWorld& world, std::string address)
-    : context_(context), world_(world), address_(std::move(address)) {
+MqttConnection::MqttConnection(const FarContext& context, FarWorld& world, std::string address,
+                               std::uint16_t& keep_alive_s)
+    : context_(context),
+      world_(world),
+      address_(std::move(address)),
+      accepted_keep_alive_s_(keep_alive_s),
+      keep_alive_s_(keep_alive_s != 0 ? keep_alive_s : kFarKeepAliveS) {
+    if (context.link.keep_alive_ms != 0) keep_alive_s_ = static_cast<std::uint16_t>(context.link.keep_alive_ms / 1'000);
     connect(mqtt_version_of(context.link) == "3.1.1" ? mqtt::Version::v311 : mqtt::Version::v5);
 }
 
@@ -66,7 +72,7 @@ void MqttConnection::connect(mqtt::Version version) {
     sieve_ = PacketSieve(mqtt::kMaxPacketBytes);
     decoder_ = mqtt::PacketDecoder::of_broker(version);
     const std::string client_id = client_id_of(context_);
-    mqtt::Connect packet{version, client_id, link.pull.empty(), kFarKeepAliveS};
+    mqtt::Connect packet{version, client_id, link.pull.empty(), keep_alive_s_};
     if (!link.remote.user.empty()) packet.user_name = link.remote.user;
     if (!world_.password().empty()) packet.password = world_.password();
     if (!link.pull.empty()) {
@@ -131,6 +137,13 @@ void MqttConnection::on_connack(const mqtt::Connack& connack) {
         return fail("not_authorized", "refuses the link's user, password or certificate: " + reason);
     if (connack.reason == server_unavailable || connack.reason == server_busy)
         return fail("unreachable", "responds: " + reason);
+    // Version 3.1.1 has no word for a keep-alive that is too long, and Mosquitto uses this one.
+    if (connack.reason == client_id_not_valid && terms_.version == mqtt::Version::v311) {
+        must_fall_back_ = context_.link.keep_alive_ms == 0 && keep_alive_s_ > kShortKeepAliveS;
+        if (must_fall_back_) return void(keep_alive_s_ = kShortKeepAliveS);
+        return fail("refused", "refuses the connection: " + reason +
+                                   "; it may want another --remote-client-id, or a shorter --keep-alive");
+    }
     if (is_failure(connack.reason)) return fail("refused", "refuses the connection: " + reason);
     if (properties.maximum_qos == 0) return fail("refused", "has only QoS 0, so it cannot acknowledge a message");
     if (terms_.version == mqtt::Version::v311) {
@@ -145,7 +158,8 @@ void MqttConnection::on_connack(const mqtt::Connack& connack) {
               terms_.version == mqtt::Version::v5 && properties.subscription_ids_available != 0 &&
                   context_.link.remote.profile.empty()};
     const std::uint64_t keep_alive_s = properties.server_keep_alive_s.value_or(0);
-    ping_every_ms_ = (keep_alive_s == 0 ? kFarKeepAliveS : keep_alive_s) * 1'000 / 2;
+    ping_every_ms_ = (keep_alive_s == 0 ? keep_alive_s_ : keep_alive_s) * 1'000 / 2;
+    accepted_keep_alive_s_ = keep_alive_s_;
     is_open_ = true;
 }
 

@@ -33,7 +33,8 @@ class MqttConnection {
   public:
     using OnPacket = std::function<void(const mqtt::Packet&)>;
 
-    MqttConnection(const FarContext& context, FarWorld& world, std::string address);
+    // `keep_alive_s` outlives it, and keeps for the next connection what the broker has accepted. It is 0 at first.
+    MqttConnection(const FarContext& context, FarWorld& world, std::string address, std::uint16_t& keep_alive_s);
 
     // Passes on the packets behind the CONNACK.
     void read(Moment& moment, const OnPacket& on_packet, const PacketSieve::OnDropped& on_dropped);
@@ -64,6 +65,8 @@ class MqttConnection {
     const FarContext& context_;
     FarWorld& world_;
     const std::string address_;
+    std::uint16_t& accepted_keep_alive_s_;
+    std::uint16_t keep_alive_s_;
     std::unique_ptr<FarStream> stream_;
     PacketSieve sieve_{mqtt::kMaxPacketBytes};
     mqtt::PacketDecoder decoder_;

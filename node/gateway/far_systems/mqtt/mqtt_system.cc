@@ -8,7 +8,7 @@ class MqttSystem::Socket final : public Translator {
   public:
     Socket(MqttSystem& system, const std::string& address)
         : system_(system),
-          connection_(system.context_, *system.world_, address),
+          connection_(system.context_, *system.world_, address, system.keep_alive_s_),
           push_(system.context_, *system.world_, system.pushed_, connection_, answers()) {
         system.intake_.forget_packet_ids();
     }

@@ -29,6 +29,7 @@ class MqttSystem final : public FarSystem {
     MqttPushMemory pushed_{context_};
     MqttSubscriptions subscriptions_{context_, *world_};
     MqttIntake intake_{context_, *world_};
+    std::uint16_t keep_alive_s_ = 0;
     std::string version_;  // of the last connection
 };
 
