@@ -37,6 +37,8 @@ class FarSocket {
     // Set once the connection is refused or broken, or its handshake has failed. The runner fills `since_ms`, destroys
     // the socket, and dials again after a pause.
     virtual std::optional<LinkStall> failure() = 0;
+    // After a failure: true if the socket has risked it to find a record that the far side does not take.
+    virtual bool was_testing() const { return false; }
     // For a socket that has work of its own. True if it then has a response or a failure.
     virtual bool poll(Moment& /*moment*/) { return false; }
 };

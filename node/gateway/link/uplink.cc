@@ -1,4 +1,5 @@
 #include "node/gateway/link/uplink.h"
+#include "schema/remote/remote_profiles.h"
 
 #include <algorithm>
 #include <utility>
@@ -38,12 +39,12 @@ void Uplink::receive(Moment& moment, const std::string& own_mesh) {
         fail(now_ms, std::move(*failure));
         return moment.wake_at(redial_ms_);
     }
+    if ((is_ready_ || greeting_) && moment.has_reached(dialled_ms_ + flapping_.probation_ms())) stall_.reset();
     if (!greeting_) return;
     far_mesh_ = std::get<HelloResponse>(*greeting_).mesh_id;
     is_release_0_2_ = std::get<HelloResponse>(*greeting_).software.starts_with("sedge 0.2.");
     greeting_.reset();
     is_ready_ = true;
-    stall_.reset();
 }
 
 void Uplink::dial(std::uint64_t now_ms) {
@@ -150,9 +151,13 @@ void Uplink::fail(std::uint64_t now_ms, LinkStall stall) {
     const bool is_lasting = stall.reason != "unreachable";
     const std::uint64_t pause_ms = std::min(std::max((now_ms - stall.since_ms) / 2, kMinRedialMs),
                                             is_lasting ? tuning_.max_retry_ms : tuning_.max_redial_ms);
+    // A mesh hangs up only when a node stops, and then another address may serve at once.
+    if (is_ready_ && remote_kind_of(link_) != RemoteKind::sedge) flapping_.on_end(now_ms - dialled_ms_);
+    if (socket_->was_testing()) flapping_.reset();
     close();
     stall_ = std::move(stall);
-    redial_ms_ = now_ms + pause_ms;
+    redial_ms_ = std::max(now_ms + std::max(pause_ms, flapping_.pause_ms()),
+                          dialled_ms_ + remote_profile(link_.remote.profile).connect_pause_ms);
     ++attempt_;
 }
 

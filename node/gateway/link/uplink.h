@@ -16,6 +16,7 @@
 #include <utility>
 
 #include "node/gateway/link/far_socket.h"
+#include "node/gateway/link/flapping.h"
 #include "node/gateway/link/route.h"
 
 namespace sedge::gateway::link {
@@ -77,6 +78,7 @@ class Uplink {
 
     std::size_t attempt_ = 0;
     std::uint64_t redial_ms_ = 0;
+    Flapping flapping_{tuning_};
     std::optional<LinkStall> stall_;
 };
 

@@ -218,6 +218,7 @@ void MqttPush::on_hang_up(const std::string& cause) {
     const RecordPlace place = oldest.piece->place_of(oldest.offset);
     if (std::exchange(memory_.oldest_at_hang_up, place) != place) memory_.hang_ups = 0;
     if (++memory_.hang_ups < kHangUpsUntilAlone) return;
+    is_testing_ = memory_.hang_ups <= kHangUpsUntilRefused;
     // Each source's last message in flight comes last, so it ends that source's suspects.
     std::map<std::uint64_t, RecordPlace> firsts;
     for (const Message& each : in_flight_)

@@ -44,6 +44,7 @@ class MqttPush {
     void poll(Moment& moment);
     // Once, when the broker has hung up.
     void on_hang_up(const std::string& cause);
+    bool is_testing() const { return is_testing_; }
 
   private:
     struct Message {
@@ -79,7 +80,7 @@ class MqttPush {
     Buffer unpacked_;
     std::optional<RecordCursor> reader_;  // of the first of `unsent_`
     RecordView record_;
-    bool has_record_ = false, is_lettering_ = false;
+    bool has_record_ = false, is_lettering_ = false, is_testing_ = false;
 
     std::deque<Message> in_flight_;   // with consecutive packet ids
     std::uint64_t first_number_ = 0;  // of the first of them

@@ -15,6 +15,7 @@ class MqttSystem::Socket final : public Translator {
 
     std::uint64_t bytes_moved() override { return connection_.bytes_moved(); }
     std::optional<LinkStall> failure() override { return connection_.failure(); }
+    bool was_testing() const override { return push_.is_testing(); }
 
   private:
     void on_request(const Request& request, Buffer body) override;
