@@ -39,6 +39,8 @@ class FarSocket {
     virtual std::optional<LinkStall> failure() = 0;
     // After a failure: true if the socket has risked it to find a record that the far side does not take.
     virtual bool was_testing() const { return false; }
+    // The far side has said that it will not respond before this monotonic time.
+    virtual std::uint64_t throttled_until_ms() const { return 0; }
     // For a socket that has work of its own. True if it then has a response or a failure.
     virtual bool poll(Moment& /*moment*/) { return false; }
 };

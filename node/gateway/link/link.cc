@@ -67,7 +67,7 @@ void Link::poll(Moment& moment, const Backlogs& rivals, const All& all) {
         values_.poll(moment, *push, *pull);
     uplink_.send(moment, oversize_bytes);
     // Only a new connection gets rid of what is queued, and it begins with a small window.
-    if (is_clogged && uplink_.is_ready()) {
+    if (is_clogged && uplink_.is_ready() && !uplink_.is_throttled(moment.now_ms())) {
         uplink_.close();
         moment.wake_at(moment.now_ms());
     }

@@ -125,6 +125,11 @@ void Uplink::send(Moment& moment, std::uint64_t oversize_bytes) {
     watch_silence(moment, oversize_bytes);
 }
 
+bool Uplink::is_throttled(std::uint64_t now_ms) const {
+    const std::uint64_t until_ms = is_ready_ ? socket_->throttled_until_ms() : 0;
+    return until_ms != 0 && now_ms < until_ms + tuning_.silence_ms;
+}
+
 void Uplink::watch_silence(Moment& moment, std::uint64_t oversize_bytes) {
     const std::uint64_t now_ms = moment.now_ms();
     std::uint64_t first_due_ms = kNeverMs;
@@ -139,7 +144,7 @@ void Uplink::watch_silence(Moment& moment, std::uint64_t oversize_bytes) {
     // A proxy or a tunnel acknowledges a large record at once and passes it on slowly, which looks like silence.
     const std::uint64_t longest_ms = tuning_.silence_ms + oversize_bytes * 1000 / kSlowestLineBytesPerSecond;
     const std::uint64_t limit_ms = std::min(tuning_.silence_ms * silence_factor_, longest_ms);
-    if (now_ms < std::max(life_ms_, first_due_ms) + limit_ms) return;
+    if (now_ms < std::max(life_ms_, first_due_ms) + limit_ms || is_throttled(now_ms)) return;
     if (limit_ms < longest_ms) silence_factor_ = std::min(4 * silence_factor_, kMaxSilenceFactor);
     const std::string what = is_ready_ ? " has fallen silent" : " does not respond";
     fail(now_ms, {"unreachable", address() + what + "; the line or the far side is down"});

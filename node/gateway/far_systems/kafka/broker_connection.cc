@@ -13,6 +13,7 @@ namespace {
 constexpr std::size_t kSizeBytes = 4;
 constexpr std::int64_t kMaxBrokerResponseBytes = 24 << 20, kMaxLoginResponseBytes = 64 << 10;
 constexpr std::uint64_t kSlowestRequestBytesPerSecond = 250;
+constexpr std::int64_t kLongestThrottleMs = 900'000;
 constexpr std::string_view kLinkClientId = "sedge-link", kPlainMechanism = "PLAIN";
 
 struct SpokenApi {
@@ -132,6 +133,11 @@ void BrokerConnection::take_responses(Moment& moment) {
         pending_.pop_front();
         has_served_ = is_ready_;
         quiet_since_ms_.reset();
+        // Over a quota, a broker responds at once and then reads nothing of this connection for so long (KIP-219).
+        if (const std::int64_t pause_ms = is_ready_ ? fields->number("throttle_ms") : 0; pause_ms > 0) {
+            throttled_until_ms_ = moment.now_ms() + static_cast<std::uint64_t>(std::min(pause_ms, kLongestThrottleMs));
+            access_.throttled_until_ms = std::max(access_.throttled_until_ms, throttled_until_ms_);
+        }
         on_response(*fields);
         moment.wake_at(moment.now_ms());  // the handler may have made work for a part that this poll has passed
     }
@@ -147,7 +153,7 @@ void BrokerConnection::watch_silence(Moment& moment) {
     // A proxy may take a large request at once, and pass it on slowly.
     const std::uint64_t limit_ms = 2 * access_.context.tuning.silence_ms + oldest.call.wait_ms +
                                    oldest.bytes * 1'000 / kSlowestRequestBytesPerSecond;
-    if (moment.has_reached(quiet_since_ms_.value_or(0) + limit_ms))
+    if (moment.has_reached(std::max(quiet_since_ms_.value_or(0), throttled_until_ms_) + limit_ms))
         fail("unreachable", "does not respond; the line or the broker is down");
 }
 

@@ -38,7 +38,8 @@ struct BrokerCall {
 struct BrokerAccess {
     const FarContext& context;
     FarWorld& world;
-    std::string mechanism{};  // of the last login that has succeeded
+    std::string mechanism{};               // of the last login that has succeeded
+    std::uint64_t throttled_until_ms = 0;  // the latest of any connection
 };
 
 class BrokerConnection {
@@ -92,7 +93,7 @@ class BrokerConnection {
     std::string login_refusal_;
 
     std::optional<std::uint64_t> quiet_since_ms_;
-    std::uint64_t bytes_moved_ = 0;
+    std::uint64_t bytes_moved_ = 0, throttled_until_ms_ = 0;
 };
 
 }  // namespace sedge::gateway::link

@@ -63,6 +63,7 @@ class KafkaClient {
     std::uint64_t now_ms() const { return now_ms_; }
     const std::optional<LinkStall>& failure() const { return failure_; }
     std::uint64_t bytes_moved();
+    std::uint64_t throttled_until_ms() const { return access_.throttled_until_ms; }
 
     // Reads the brokers and these topics; with nullopt all topics that the link pulls.
     void refresh(const std::optional<std::vector<std::string>>& names, std::function<void()> done);

@@ -123,7 +123,10 @@ void KafkaFetches::ask(BrokerId leader, const Parts& parts, std::uint32_t max_by
             });
         });
     };
-    const auto on_response = [this, topics, leader, wait_ms](const KafkaFields& response) {
+    const auto on_response = [this, topics, parts, leader, max_bytes, wait_ms](const KafkaFields& response) {
+        // A broker that throttles its client responds without partitions. It would do so again for as large a response.
+        if (wait_ms == 0 && response.number("throttle_ms") > 0 && response.items("topics").empty())
+            return ask(leader, parts, max_bytes / 2, 0);
         if (wait_ms != 0) watches_[leader].is_running = false;
         std::map<std::pair<std::string_view, std::int64_t>, KafkaFields> results;
         for (const KafkaFields& topic : response.items("topics")) {
@@ -135,7 +138,6 @@ void KafkaFetches::ask(BrokerId leader, const Parts& parts, std::uint32_t max_by
             for (const auto& part : asked.parts) {
                 auto result = results.find({as_text(std::as_bytes(std::span(asked.id.bytes))), part->partition.value});
                 if (result == results.end()) result = results.find({name, part->partition.value});
-                // A broker that throttles its client responds without partitions.
                 if (result == results.end() && wait_ms == 0) fail(*part, KafkaError::request_timed_out);
                 if (result != results.end()) take(part, result->second, asked.id);
                 if (error_in(response) != KafkaError::none) fail(*part, error_in(response));

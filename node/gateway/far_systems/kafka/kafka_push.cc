@@ -100,7 +100,9 @@ void KafkaPush::answer(const BooksQuestion& question, const std::vector<CursorBo
 
 void KafkaPush::end_session(const Status& error, const std::string& culprit) {
     if (round_ && client_.now_ms() >= round_->begun_ms + session_timeout_ms_)
-        memory_.timeout_factor = std::min(2 * memory_.timeout_factor, kMaxTimeoutFactor);
+        memory_.timeout_factor =
+            std::min(2 * memory_.timeout_factor * (client_.now_ms() - round_->begun_ms) / session_timeout_ms_,
+                     kMaxTimeoutFactor);
     if (round_) {
         for (const KafkaParcel& each : round_->parcels) waiting_.push_back({each.piece, {}});
     }
