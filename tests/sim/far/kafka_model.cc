@@ -174,6 +174,8 @@ void KafkaModel::produce(std::int64_t broker, const Fields& request, Writer& out
                                      records.subspan(kKafkaHeaderBytes));
             // The leader has the batch, but cannot tell.
             result.error(error == Error::none && time_.random.one_in(200) ? Error::request_timed_out : error);
+            if (error == Error::none)
+                result.count("offset", logs_.find(place)->batches.back().header.base_offset.value);
         });
 }
 
@@ -226,9 +228,11 @@ void KafkaModel::list_offsets(std::int64_t broker, const Fields& request, Writer
     for_each_partition(request, out, false, [&](const KafkaLogs::Place& place, const Fields& asked, Writer& result) {
         const Error error = leader_error(place, broker);
         result.error(error);
-        result.count("offset", error == Error::none && asked.number("timestamp") == -1
-                                   ? logs_.find(place)->stable_end().value
-                                   : 0);
+        result.count(
+            "offset",
+            error == Error::none && asked.number("timestamp") == -1
+                ? (request.flag("isolation") ? logs_.find(place)->stable_end() : logs_.find(place)->end()).value
+                : 0);
     });
 }
 

@@ -31,6 +31,7 @@ std::optional<CursorBook> CursorBook::parse(std::string_view text) {
     MsgpackReader reader(as_bytes(*bytes));
     CursorBook book;
     if (!codec::read_value(reader, book.place_) || !codec::read_value(reader, book.cursors_)) return std::nullopt;
+    if (!reader.at_end() && !codec::read_value(reader, book.target_end_)) return std::nullopt;
     return book.cursors_.size() <= kMaxBookCursors ? std::optional(std::move(book)) : std::nullopt;
 }
 
@@ -39,6 +40,7 @@ std::string CursorBook::text() const {
     MsgpackWriter writer(bytes);
     codec::write_value(writer, place_);
     codec::write_value(writer, cursors_);
+    if (target_end_ != TargetEnd{}) codec::write_value(writer, target_end_);
     return std::string(kBookFormat) + to_base64(bytes);
 }
 

@@ -17,6 +17,9 @@ namespace sedge::gateway::link {
 using PlaceMarks = std::vector<std::uint32_t>;
 std::uint32_t place_mark(std::string_view name);
 
+// A partition of the receiver, and an end that it had with the book's records.
+using TargetEnd = std::pair<PartitionIndex, Offset>;
+
 class CursorBook {
   public:
     explicit CursorBook(PlaceMarks place = {}) : place_(std::move(place)) {}
@@ -28,6 +31,9 @@ class CursorBook {
     OriginCursor cursor_of(const CursorStep& step) const;
     void apply(const CursorStep& step);
 
+    const TargetEnd& target_end() const { return target_end_; }
+    void set_target_end(TargetEnd end) { target_end_ = std::move(end); }
+
     bool is_valid_at(const PlaceMarks& place) const;
     void move_to(PlaceMarks place) { place_ = std::move(place); }
 
@@ -35,6 +41,7 @@ class CursorBook {
 
   private:
     PlaceMarks place_;
+    TargetEnd target_end_;
     std::vector<CursorHistory> cursors_;  // the one that has moved last comes last
 };
 

@@ -34,6 +34,10 @@ class LocalCursors {
     bool has_mark(std::uint64_t source, std::uint32_t mark) const {
         return books_.contains(source) && books_.at(source).is_valid_at({mark});
     }
+    // Until the next store() or runner.
+    void forget(std::uint64_t source) {
+        if (books_.contains(source)) books_.at(source).move_to({});
+    }
     // Returns a number for has_tried(). `book` has a cursor.
     std::uint64_t store(const std::string& topic, const CursorBook& book);
     // True once the book is stored, or that has failed. A full disk must not stop the link that would free it.

@@ -24,6 +24,13 @@ std::string far_group_of(const LinkDefinition& link, std::string_view mesh_id, s
            std::to_string(source);
 }
 
+PlaceMarks FarBooks::place_of(const std::string& target) const {
+    const std::string name =
+        client_.cluster_id() + " " + std::string(as_text(std::as_bytes(std::span(client_.topic(target).id.bytes))));
+    // The second mark tells under which client id a book was written.
+    return {place_mark(name), place_mark(name + " " + context_.link.remote.client_id)};
+}
+
 void FarBooks::read(const BooksQuestion& question, bool asks_kafka, Done done) {
     const auto reading = std::make_shared<Reading>(Reading{question, std::move(done)});
     const FarTopic& known = client_.topic(question.target);
@@ -37,10 +44,7 @@ void FarBooks::on_topic(const std::shared_ptr<Reading>& reading, bool asks_kafka
     const FarTopic& topic = client_.topic(question.target);
     if (topic.error != KafkaError::none)
         return reading->done(far_status(topic.error, topic_subject(question.target)), false);
-    const std::string name =
-        client_.cluster_id() + " " + std::string(as_text(std::as_bytes(std::span(topic.id.bytes))));
-    // The second mark tells under which client id a book was written.
-    const PlaceMarks place{place_mark(name), place_mark(name + " " + context_.link.remote.client_id)};
+    const PlaceMarks place = place_of(question.target);
     reading->has_other_writer = !local_.has_mark(question.sources.front(), place.back());
     std::vector<std::pair<std::string, std::uint64_t>> owners{{context_.own_mesh, question.sources.front()}};
     if (const TopicPair* pair = context_.find_pushed(question.sources.front(), question.partition)) {
@@ -48,7 +52,9 @@ void FarBooks::on_topic(const std::shared_ptr<Reading>& reading, bool asks_kafka
             owners.emplace_back(each.mesh_id, source_tag(each.id, question.partition));
     }
     for (const auto& [mesh_id, source] : owners) reading->books.push_back(local_.find(source, place));
-    if (!asks_kafka) return reading->done(reading->books, false);
+    reading->local_book = reading->books.front();
+    reading->asks_kafka = asks_kafka;
+    if (!asks_kafka) return check_target(reading);
     reading->unanswered = owners.size();
     for (std::size_t index = 0; index < owners.size(); ++index)
         ask_kafka(reading, index, far_group_of(context_.link, owners[index].first, owners[index].second), place);
@@ -81,7 +87,7 @@ void FarBooks::ask_kafka(const std::shared_ptr<Reading>& reading, std::size_t in
         }
         return error;
     };
-    const auto done = [reading, group](KafkaError error) {
+    const auto done = [this, reading, group](KafkaError error) {
         const bool is_about_topic =
             error == KafkaError::topic_authorization_failed || error == KafkaError::unknown_topic_or_partition;
         if (reading->error.ok())
@@ -89,9 +95,39 @@ void FarBooks::ask_kafka(const std::shared_ptr<Reading>& reading, std::size_t in
                 far_status(error, is_about_topic ? topic_subject(reading->question.target) : "group '" + group + "'");
         if (--reading->unanswered > 0) return;
         if (!reading->error.ok()) return reading->done(reading->error, false);
-        reading->done(reading->books, !reading->kafka_has_own && !reading->books.front().cursors().empty());
+        check_target(reading);
     };
     client_.ask({{Coordinator::Kind::group, group}, ApiKey::offset_fetch, write, read, done});
+}
+
+void FarBooks::check_target(const std::shared_ptr<Reading>& reading) {
+    const std::string& target = reading->question.target;
+    const auto [partition, end] = reading->local_book.target_end();
+    if (end == Offset{}) return finish(*reading, false);
+    if (losses_.is_doubted(reading->question.sources.front()) ||
+        partition.value >= client_.topic(target).partitions.size())
+        return finish(*reading, true);
+    const auto on_end = [this, reading, had = end](const Result<KafkaCatalogue::Offsets>& found) {
+        if (!found.ok()) return reading->done(found.status(), false);
+        finish(*reading, std::cmp_less(found->begin()->second, had.value));
+    };
+    catalogue_.find_offsets(target, {partition.value}, KafkaCatalogue::kLatest, on_end, Isolation::uncommitted);
+}
+
+void FarBooks::finish(Reading& reading, bool has_lost_records) {
+    const std::string& target = reading.question.target;
+    const std::uint64_t source = reading.question.sources.front();
+    CursorBook& book = reading.books.front();
+    if (has_lost_records) {
+        // A cluster that was put back as a whole has the cursor that fits its records.
+        if (reading.kafka_has_own && !is_ahead(reading.local_book, book)) losses_.count_gap(client_.wall_ms());
+        if (!reading.kafka_has_own) std::ranges::fill(reading.books, CursorBook(place_of(target)));
+        local_.forget(source);
+        losses_.on_shortened(target);
+    }
+    book.set_target_end(has_lost_records ? TargetEnd{} : reading.local_book.target_end());
+    losses_.on_book(target, client_.topic(target).id, source, book.target_end());
+    reading.done(reading.books, reading.asks_kafka && !reading.kafka_has_own && !book.cursors().empty());
 }
 
 }  // namespace sedge::gateway::link

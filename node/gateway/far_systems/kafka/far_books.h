@@ -1,7 +1,8 @@
 // Reads where a link stands at a Kafka cluster. Pure.
 //
 // Each source partition has a group there, whose offset holds its CursorBook. Kafka forgets the offsets of a group
-// after a week without a commit, so the link's own copy counts where Kafka has none.
+// after a week without a commit, so the link's own copy counts where Kafka has none. That copy is void if the
+// target is shorter than it has been, since a cluster without ids shows a new topic in no other way.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +12,9 @@
 #include <vector>
 
 #include "node/gateway/far_systems/base/local_cursors.h"
+#include "node/gateway/far_systems/kafka/kafka_catalogue.h"
 #include "node/gateway/far_systems/kafka/kafka_client.h"
+#include "node/gateway/far_systems/kafka/target_losses.h"
 
 namespace sedge::gateway::link {
 
@@ -29,8 +32,12 @@ class FarBooks {
     // The source's own book comes first, then those of its ancestors. `was_forgotten`: only this mesh has the first.
     using Done = std::function<void(const Result<std::vector<CursorBook>>&, bool was_forgotten)>;
 
-    FarBooks(const FarContext& context, KafkaClient& client, LocalCursors& local)
-        : context_(context), client_(client), local_(local) {}
+    FarBooks(const FarContext& context, KafkaClient& client, KafkaCatalogue& catalogue, LocalCursors& local,
+             TargetLosses& losses)
+        : context_(context), client_(client), catalogue_(catalogue), local_(local), losses_(losses) {}
+
+    // Of the topic as the client knows it now.
+    PlaceMarks place_of(const std::string& target) const;
 
     // Requires that the local books are read. `asks_kafka` also requires that earlier sessions are fenced.
     void read(const BooksQuestion& question, bool asks_kafka, Done done);
@@ -42,7 +49,8 @@ class FarBooks {
         std::vector<CursorBook> books{};
         std::size_t unanswered = 0;
         Status error{};
-        bool kafka_has_own = false;
+        CursorBook local_book = CursorBook();
+        bool asks_kafka = false, kafka_has_own = false;
         bool has_other_writer = false;  // the link has gone on under another client id, whose groups it cannot read
     };
 
@@ -50,9 +58,14 @@ class FarBooks {
     void ask_kafka(const std::shared_ptr<Reading>& reading, std::size_t index, const std::string& group,
                    const PlaceMarks& place);
 
+    void check_target(const std::shared_ptr<Reading>& reading);
+    void finish(Reading& reading, bool has_lost_records);
+
     const FarContext& context_;
     KafkaClient& client_;
+    KafkaCatalogue& catalogue_;
     LocalCursors& local_;
+    TargetLosses& losses_;
 };
 
 }  // namespace sedge::gateway::link

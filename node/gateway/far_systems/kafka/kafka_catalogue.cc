@@ -119,7 +119,8 @@ void KafkaCatalogue::on_list_offsets(std::uint64_t correlation_id, const ListOff
 }
 
 void KafkaCatalogue::find_offsets(const std::string& topic, const std::vector<std::uint32_t>& partitions,
-                                  std::int64_t time_ms, std::function<void(const Result<Offsets>&)> done) {
+                                  std::int64_t time_ms, std::function<void(const Result<Offsets>&)> done,
+                                  Isolation isolation) {
     struct Search {
         std::function<void(const Result<Offsets>&)> done;
         std::size_t unanswered = 0, wanted = 0;
@@ -132,9 +133,9 @@ void KafkaCatalogue::find_offsets(const std::string& topic, const std::vector<st
         by_leader[index < known.size() ? known[index].leader : -1].push_back(index);
     const auto search = std::make_shared<Search>(Search{std::move(done), by_leader.size(), partitions.size()});
     for (const auto& [leader, led] : by_leader) {
-        const auto write = [topic, indexes = led, time_ms](KafkaWriter& out) {
+        const auto write = [topic, indexes = led, time_ms, isolation](KafkaWriter& out) {
             out.number("replica", -1);
-            out.number("isolation", 1);
+            out.number("isolation", isolation == Isolation::committed ? 1 : 0);
             out.array("topics", std::array{topic}, [&](KafkaWriter& each, const std::string& name) {
                 each.text("name", name);
                 each.array("partitions", indexes, [&](KafkaWriter& partition, std::uint32_t index) {

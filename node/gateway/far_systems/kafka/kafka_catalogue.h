@@ -25,9 +25,9 @@ class KafkaCatalogue {
     void on_describe(std::uint64_t correlation_id, std::string_view topic);
     void on_list_offsets(std::uint64_t correlation_id, const ListOffsetsRequest& request);
 
-    // Of committed records. `partitions` is not empty. `done` never runs from within this call.
+    // `partitions` is not empty. `done` never runs from within this call.
     void find_offsets(const std::string& topic, const std::vector<std::uint32_t>& partitions, std::int64_t time_ms,
-                      std::function<void(const Result<Offsets>&)> done);
+                      std::function<void(const Result<Offsets>&)> done, Isolation isolation = Isolation::committed);
 
   private:
     struct Description {

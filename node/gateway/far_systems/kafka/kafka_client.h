@@ -60,6 +60,7 @@ class KafkaClient {
         : access_(access), first_endpoint_(std::move(first_endpoint)) {}
 
     void poll(Moment& moment);
+    std::uint64_t wall_ms() const { return access_.world.wall_ms(); }
     std::uint64_t now_ms() const { return now_ms_; }
     const std::optional<LinkStall>& failure() const { return failure_; }
     std::uint64_t bytes_moved();

@@ -233,7 +233,7 @@ void KafkaProducer::send(BrokerId leader, const Load& load, const OnShipped& on_
                 const KafkaError error =
                     result == results.end() ? KafkaError::unknown_server_error : error_in(result->second);
                 if (error == KafkaError::none) release(leader, {topic, index}, on_shipped);
-                on_shipped(shipment, error, faulty);
+                on_shipped(shipment, error, error == KafkaError::none ? result->second.number("offset") : -1, faulty);
             }
         }
     };

@@ -29,7 +29,8 @@ class KafkaProducer {
         const TargetBatch* batch = nullptr;
     };
     // `faulty`: the indexes of the records that the broker names.
-    using OnShipped = std::function<void(const Shipment&, KafkaError, const std::vector<std::int64_t>& faulty)>;
+    using OnShipped =
+        std::function<void(const Shipment&, KafkaError, std::int64_t offset, const std::vector<std::int64_t>& faulty)>;
 
     // Without a transactional id it is only idempotent, as far as the cluster allows that.
     KafkaProducer(KafkaClient& client, std::string transactional_id)

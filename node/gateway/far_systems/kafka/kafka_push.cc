@@ -17,6 +17,10 @@ constexpr std::size_t kMaxSourcesPerRound = 64;
 constexpr std::uint64_t kTimeoutSilences = 2, kMaxTimeoutFactor = 30;
 constexpr int kProduceWithZstd = 7;
 
+Status replaced_target(const std::string& target) {
+    return {ErrorCode::unknown_topic, "the " + topic_subject(target) + " was replaced, or has lost records"};
+}
+
 }  // namespace
 
 void KafkaPush::on_describe(std::uint64_t correlation_id, std::string_view target) {
@@ -24,7 +28,7 @@ void KafkaPush::on_describe(std::uint64_t correlation_id, std::string_view targe
         const FarTopic& topic = client_.topic(name);
         if (topic.error != KafkaError::none)
             return answers_.reject(correlation_id, far_status(topic.error, topic_subject(name)));
-        answers_.respond(correlation_id, any_target(name, topic.id));
+        answers_.respond(correlation_id, any_target(name, memory_.losses.id_for_engine(name, topic.id)));
     });
 }
 
@@ -163,7 +167,14 @@ void KafkaPush::begin_round() {
         round_->sources.insert(parcel.piece->source);
         for (const TargetBatch& each : parcel.batches) round_->partitions.emplace(parcel.piece->target, each.partition);
     }
-    if (!producer_->is_transactional()) return send_round();
+    std::set<std::string> stale;
+    for (const auto& [target, partition] : round_->partitions) {
+        if (client_.now_ms() >= client_.topic(target).seen_ms + context_.tuning.patience_ms) stale.insert(target);
+    }
+    if (!stale.empty())
+        client_.refresh(std::vector<std::string>(stale.begin(), stale.end()),
+                        [done = step(&KafkaPush::send_round)] { done({}); });
+    if (!producer_->is_transactional()) return stale.empty() ? send_round() : void();
     if (!round_->partitions.empty()) {
         producer_->add_partitions(round_->partitions, [this, done = step(&KafkaPush::send_round)](
                                                           const Status& status, const std::string& topic) {
@@ -191,6 +202,8 @@ void KafkaPush::send_round() {
     std::vector<PieceQueue::Piece> pieces;
     for (const KafkaParcel& parcel : round.parcels) {
         const std::string target = parcel.piece->target;
+        if (!parcel.piece->book.is_valid_at(books_.place_of(target)))
+            return end_session(replaced_target(target), target);
         pieces.push_back(lasts[parcel.piece->source] = parcel.piece);
         for (const TargetBatch& each : parcel.batches) {
             const std::vector<FarTopic::Partition>& partitions = client_.topic(target).partitions;
@@ -204,14 +217,28 @@ void KafkaPush::send_round() {
         producer_->commit_book(far_group_of(context_.link, context_.own_mesh, source), *last,
                                step(&KafkaPush::commit_round, last->target));
     round.steps += shipments.size();
-    producer_->ship(shipments, kLargestRequestBytes,
-                    [this](const KafkaProducer::Shipment& shipment, KafkaError error, const auto& faulty) {
-                        if (error == KafkaError::none) return --round_->steps == 0 ? commit_round() : void();
-                        on_refused(shipment, far_status(error, topic_subject(shipment.parcel->piece->target)), faulty);
-                    });
+    producer_->ship(
+        shipments, kLargestRequestBytes,
+        [this](const KafkaProducer::Shipment& shipment, KafkaError error, std::int64_t offset, const auto& faulty) {
+            if (error == KafkaError::none) return on_stored(shipment, offset);
+            on_refused(shipment, far_status(error, topic_subject(shipment.parcel->piece->target)), faulty);
+        });
     for (const PieceQueue::Piece& each : pieces)
         memory_.letters.write(*each, step(&KafkaPush::commit_round, each->target));
     begun({});
+}
+
+void KafkaPush::on_stored(const KafkaProducer::Shipment& shipment, std::int64_t offset) {
+    const PieceQueue::Piece piece = shipment.parcel->piece;
+    const TargetBatch& batch = *shipment.batch;
+    // A service's sender may not be allowed to list offsets.
+    if (offset >= 0 && context_.link.remote.profile.empty()) {
+        const Offset first{static_cast<std::uint64_t>(offset)};
+        if (!memory_.losses.on_stored(piece->target, batch.partition, first, batch.header.count))
+            return end_session(replaced_target(piece->target), piece->target);
+        piece->book.set_target_end({batch.partition, first + batch.header.count});
+    }
+    if (--round_->steps == 0) commit_round();
 }
 
 void KafkaPush::on_refused(const KafkaProducer::Shipment& shipment, const Status& cause,

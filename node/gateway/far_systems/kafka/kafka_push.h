@@ -23,6 +23,7 @@ namespace sedge::gateway::link {
 struct KafkaPushMemory : PushMemory {
     using PushMemory::PushMemory;
 
+    TargetLosses losses;
     std::optional<bool> has_transactions;
     std::map<std::string, std::size_t> max_plain_bytes;  // by target, once it has refused a larger batch
     std::uint64_t timeout_factor = 1;                    // rises while transactions take too long for the line
@@ -39,7 +40,7 @@ class KafkaPush {
           client_(client),
           answers_(answers),
           queue_(context, memory, answers),
-          books_(context, client, memory.cursors) {}
+          books_(context, client, catalogue_, memory.cursors, memory.losses) {}
 
     void on_describe(std::uint64_t correlation_id, std::string_view target);
     void on_history(std::uint64_t correlation_id, const OriginHistoryRequest& request) {
@@ -71,6 +72,7 @@ class KafkaPush {
     void complete_round();
     // Counts a step of the round. Its handler runs `next` after the last one.
     KafkaProducer::Done step(Stage next, std::string culprit = {});
+    void on_stored(const KafkaProducer::Shipment& shipment, std::int64_t offset);
     void on_refused(const KafkaProducer::Shipment& shipment, const Status& cause,
                     const std::vector<std::int64_t>& faulty);
 
@@ -79,6 +81,7 @@ class KafkaPush {
     KafkaClient& client_;
     Answers& answers_;
     PieceQueue queue_;
+    KafkaCatalogue catalogue_{client_, answers_};
     FarBooks books_;
     std::vector<BooksQuestion> questions_;
     std::unique_ptr<KafkaProducer> producer_;

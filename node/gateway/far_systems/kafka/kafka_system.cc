@@ -75,6 +75,7 @@ void KafkaSystem::add_to(LinkStatus& status, std::uint64_t now_ms) const {
     if (pushed_.has_transactions == false)
         status.delivery = std::string("at least once, because the far side has no transactions") +
                           (context_.link.pull.empty() ? "" : "; a pull exactly once");
+    status.gaps = pushed_.losses.gaps();
     pushed_.add_to(status, now_ms);
 }
 
