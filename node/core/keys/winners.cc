@@ -1,6 +1,7 @@
 #include "node/core/keys/winners.h"
 
 #include <algorithm>
+#include <cassert>
 
 #include "schema/topics/shipped_source.h"
 #include "schema/util/to_size.h"
@@ -49,6 +50,7 @@ void Winners::add(const WalkedRecord& next) {
         return;
     }
     Winner& winner = winners_[to_size(place->value)];
+    assert(winner.offset < next.offset);
     const bool is_from_winners_mesh = rank.mesh == winner.rank.mesh;
     // A write that its mesh has lost may arrive late, and have a higher offset than the newer ones.
     const bool is_behind_winner = rank.offset > winner.rank.offset && (epoch == Epoch{} || epoch >= winner.epoch);
@@ -60,10 +62,13 @@ void Winners::add(const WalkedRecord& next) {
     }
     unsettled_.erase(winner.offset);
     const bool must_outrank = rank < winner.rank && winner.rank.version < WriteRank::kMaxVersion;
+    [[maybe_unused]] const WriteRank before = winner.rank;
     winner = {{must_outrank ? winner.rank.version + 1 : rank.version, rank.mesh, rank.offset},
               next.offset,
               rank == winner.rank ? std::max(epoch, winner.epoch) : epoch,
               is_own};
+    // A winner's rank never falls, so repeats cannot circle for ever.
+    assert(winner.rank >= before || before.version == WriteRank::kMaxVersion);
     if (must_outrank || (is_relayed_ && !has_own_ && unsettled_.empty())) unsettled_.emplace(next.offset, winner.rank);
 }
 

@@ -1,6 +1,7 @@
 #include "node/gateway/link/receiver_writer.h"
 
 #include <algorithm>
+#include <cassert>
 #include <utility>
 
 namespace sedge::gateway::link {
@@ -100,6 +101,7 @@ void ReceiverWriter::send(std::uint64_t now_ms, const std::shared_ptr<PartitionC
     request.partition = copy->index();
     const auto on_reply = [this, copy, round = copy->round(), to = piece.to, records = piece.records,
                            origin = piece.origin, bytes, oversize, now_ms](const Reply& reply) {
+        assert(in_flight_bytes_ >= bytes && oversize_bytes_ >= oversize);
         in_flight_bytes_ -= bytes;
         oversize_bytes_ -= oversize;
         const auto* response = std::get_if<ProduceResponse>(&reply.body);

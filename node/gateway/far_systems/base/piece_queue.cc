@@ -1,6 +1,7 @@
 #include "node/gateway/far_systems/base/piece_queue.h"
 
 #include <algorithm>
+#include <cassert>
 #include <string>
 
 namespace sedge::gateway::link {
@@ -64,7 +65,11 @@ void PieceQueue::refuse(std::uint64_t now_ms, FarPiece& piece, Offset offset, St
 }
 
 void PieceQueue::complete(const Piece& piece) {
-    if (std::erase(incomplete_, piece) == 0) return;
+    if (std::ranges::count(incomplete_, piece) == 0) return;
+    assert(*std::ranges::find(incomplete_, piece->source, &FarPiece::source) == piece && !piece->has_failed);
+    assert(std::ranges::all_of(piece->refused,
+                               [this](const auto& each) { return memory_.refusals.makes_letter(each.second); }));
+    std::erase(incomplete_, piece);
     memory_.refusals.forget(*piece);
     storing_.emplace_back(memory_.cursors.store(std::string(piece->step.topic), piece->book), piece);
 }

@@ -2,6 +2,8 @@
 //
 // It judges each step as a mesh would. A source is open from the engine's request for its history until one of its
 // pieces fails; the engine then asks again.
+//
+// Invariant: a source's pieces complete in order, and only when each refused record is a dead letter.
 #pragma once
 
 #include <cstdint>

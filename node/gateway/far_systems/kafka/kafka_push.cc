@@ -1,6 +1,7 @@
 #include "node/gateway/far_systems/kafka/kafka_push.h"
 
 #include <algorithm>
+#include <cassert>
 #include <utility>
 
 #include "node/gateway/session/batch_queue.h"
@@ -161,6 +162,7 @@ KafkaProducer::Done KafkaPush::step(Stage next, std::string culprit) {
 }
 
 void KafkaPush::begin_round() {
+    assert(is_open_ && !round_);
     round_ = std::make_unique<Round>(Round{client_.now_ms()});
     for (const KafkaParcel& parcel : waiting_) {
         if (round_->sources.size() == kMaxSourcesPerRound && !round_->sources.contains(parcel.piece->source)) continue;
@@ -263,6 +265,7 @@ void KafkaPush::on_refused(const KafkaProducer::Shipment& shipment, const Status
 }
 
 void KafkaPush::commit_round() {
+    assert(is_open_ && round_->steps == 0);
     if (!producer_->is_transactional()) return complete_round();
     for (const std::uint64_t source : round_->sources) memory_.settled.erase(source);
     producer_->commit(step(&KafkaPush::complete_round));

@@ -1,6 +1,7 @@
 #include "node/gateway/far_systems/mqtt/mqtt_intake.h"
 
 #include <algorithm>
+#include <cassert>
 
 #include "node/gateway/far_systems/mqtt/echo_marks.h"
 #include "schema/batch/batch_assembly.h"
@@ -92,6 +93,7 @@ void MqttIntake::poll(Moment& moment) {
 }
 
 void MqttIntake::begin_round(std::uint64_t now_ms) {
+    assert(calls_.size() == 0 && !messages_.front().is_stored);
     if (!rules_ms_ || now_ms >= *rules_ms_ + kRulesMaxAgeMs) return read_rules(now_ms);
     std::map<Slot, std::vector<std::size_t>> round;
     std::size_t bytes = 0,

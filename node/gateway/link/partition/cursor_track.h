@@ -1,8 +1,11 @@
 // The receiver's cursor that a copy moves: where it stands, and where the pieces in flight will take it. Pure.
 //
 // A copy whose history has left the receiver's cursors has none until its first step.
+//
+// Invariant: a step has a cursor, and never takes a reported gap back.
 #pragma once
 
+#include <cassert>
 #include <cstdint>
 #include <optional>
 
@@ -27,7 +30,10 @@ class CursorTrack {
     }
 
     const OriginCursor& head() const { return head_; }
-    void on_step(const OriginCursor& to) { head_ = to; }
+    void on_step(const OriginCursor& to) {
+        assert(id_ && to.missed >= head_.missed);
+        head_ = to;
+    }
     void on_stored(const OriginCursor& to) {
         if (stored_.covers(to)) return;
         stored_ = to;

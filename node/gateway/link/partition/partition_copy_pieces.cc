@@ -1,5 +1,6 @@
 // The part of PartitionCopy that turns fetched batches into pieces.
 #include <algorithm>
+#include <cassert>
 #include <utility>
 
 #include "node/gateway/link/partition/partition_copy.h"
@@ -58,6 +59,7 @@ bool PartitionCopy::owes_step(Moment& moment) const {
 
 std::optional<Piece> PartitionCopy::take_piece(std::uint64_t now_ms, std::uint64_t max_bytes,
                                                std::uint64_t& work_bytes) {
+    assert(stage_ == Stage::records && !search_ && spent_bytes_ <= batches_.size());
     Moment moment(now_ms);
     if (batches_.empty() || (must_step_ && owes_step(moment))) return seal({});
     const auto cut = [&](Offset until) {
@@ -102,6 +104,7 @@ std::optional<Piece> PartitionCopy::take_piece(std::uint64_t now_ms, std::uint64
         drop_batches();
         return std::nullopt;
     }
+    assert(piece->next > position_.next && piece->next <= batches_end_);
     work_bytes += piece->work_bytes;
     if (skipped_ == 0) skipped_since_ms_ = now_ms;
     skipped_ += piece->next - position_.next;
@@ -187,6 +190,7 @@ Piece PartitionCopy::seal(const BatchPiece& cut_records, bool may_leave_gaps) {
 }
 
 void PartitionCopy::on_piece_reply(const Reply& reply, const OriginCursor& to, std::uint64_t origin) {
+    assert(pieces_in_flight_ > 0);
     --pieces_in_flight_;
     if (const ErrorResponse* error = reply.error()) {
         if (error->status.code == ErrorCode::out_of_order_sequence && origin != 0 && origin != name().tag())
