@@ -19,7 +19,7 @@ class FairQueue {
     // By the virtual time at which the copy's next piece of at most `piece_bytes` would be through.
     static Rank rank(const PartitionCopy& copy, std::uint64_t piece_bytes) {
         const std::uint64_t bytes = std::min(copy.unsent_bytes(), piece_bytes);
-        return {UINT32_MAX - copy.pair().priority, copy.turn() + bytes * copy.pair().source_partitions};
+        return {UINT32_MAX - copy.pair().priority, copy.turn_ + bytes * copy.pair().source_partitions};
     }
     static void sort(PartitionCopies& copies, std::uint64_t piece_bytes) {
         std::ranges::stable_sort(copies, {}, [&](const auto& copy) { return rank(*copy, piece_bytes); });
@@ -27,11 +27,11 @@ class FairQueue {
 
     void on_served(PartitionCopy& copy, std::uint64_t bytes) {
         std::uint64_t& clock = clocks_[copy.pair().priority];
-        clock = std::max(clock, copy.turn());
-        copy.set_turn(copy.turn() + bytes * copy.pair().source_partitions);
+        clock = std::max(clock, copy.turn_);
+        copy.turn_ = copy.turn_ + bytes * copy.pair().source_partitions;
     }
     // A copy that does not compete saves up no credit.
-    void on_idle(PartitionCopy& copy) { copy.set_turn(std::max(copy.turn(), clocks_[copy.pair().priority])); }
+    void on_idle(PartitionCopy& copy) { copy.turn_ = std::max(copy.turn_, clocks_[copy.pair().priority]); }
 
   private:
     std::map<std::uint32_t, std::uint64_t> clocks_;  // virtual time, by priority

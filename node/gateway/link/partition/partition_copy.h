@@ -99,10 +99,6 @@ class PartitionCopy {
     std::optional<Piece> take_piece(std::uint64_t now_ms, std::uint64_t max_bytes, std::uint64_t& work_bytes);
     void on_piece_reply(const Reply& reply, const OriginCursor& to, std::uint64_t origin);
 
-    // Its place in the FairQueue.
-    std::uint64_t turn() const { return turn_; }
-    void set_turn(std::uint64_t turn) { turn_ = turn; }
-
     // An estimate.
     std::uint64_t unsent_bytes() const;
     std::uint64_t lag_records() const;
@@ -199,7 +195,8 @@ class PartitionCopy {
     std::uint64_t bytes_per_offset_ = 1;
     std::size_t ratio_ = 4;
 
-    std::uint64_t turn_ = 0;
+    friend class FairQueue;
+    std::uint64_t turn_ = 0;  // its place there
 };
 
 // A pending request shares its copies, so that it may outlive their topic.
