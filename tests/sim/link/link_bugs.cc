@@ -25,14 +25,17 @@ Buffer fetched_with_bug(LinkBug bug, BatchHeader header, ByteView batch) {
 }  // namespace
 
 std::span<const LinkBugName> link_bugs() {
-    static constexpr std::array<LinkBugName, 8> kAll = {{{LinkBug::forget_cursors, "forget_cursors"},
-                                                         {LinkBug::read_uncommitted, "read_uncommitted"},
-                                                         {LinkBug::skip_batch, "skip_batch"},
-                                                         {LinkBug::hide_gaps, "hide_gaps"},
-                                                         {LinkBug::forget_origin, "forget_origin"},
-                                                         {LinkBug::ignore_epochs, "ignore_epochs"},
-                                                         {LinkBug::release_early, "release_early"},
-                                                         {LinkBug::trust_dead_line, "trust_dead_line"}}};
+    static constexpr std::array<LinkBugName, 11> kAll = {{{LinkBug::forget_cursors, "forget_cursors"},
+                                                          {LinkBug::read_uncommitted, "read_uncommitted"},
+                                                          {LinkBug::skip_batch, "skip_batch"},
+                                                          {LinkBug::hide_gaps, "hide_gaps"},
+                                                          {LinkBug::forget_origin, "forget_origin"},
+                                                          {LinkBug::ignore_epochs, "ignore_epochs"},
+                                                          {LinkBug::release_early, "release_early"},
+                                                          {LinkBug::trust_dead_line, "trust_dead_line"},
+                                                          {LinkBug::hide_partial, "hide_partial"},
+                                                          {LinkBug::forget_keys, "forget_keys"},
+                                                          {LinkBug::forget_starts, "forget_starts"}}};
     return kAll;
 }
 
@@ -44,10 +47,14 @@ void plant_in_request(LinkBug bug, Buffer& header, Buffer& body) {
         encode_request(request.correlation_id, request.body, changed);
         header = std::move(changed);
     }
-    if (bug != LinkBug::hide_gaps || body.empty()) return;
+    if ((bug != LinkBug::hide_gaps && bug != LinkBug::hide_partial && bug != LinkBug::forget_keys) || body.empty())
+        return;
     const BatchHeader batch = read_batch_header(body).value();
     BatchExtension extension = read_extension(batch, body).value();
-    if (extension.step) extension.step->from.missed = extension.step->to.missed = 0;
+    if (bug == LinkBug::hide_partial) extension.is_partial = false;
+    if (bug == LinkBug::forget_keys && extension.origin && !extension.origin->keys.empty())
+        extension.origin->source = 0;
+    if (bug == LinkBug::hide_gaps && extension.step) extension.step->from.missed = extension.step->to.missed = 0;
     body = with_extension(batch, body, extension);
 }
 

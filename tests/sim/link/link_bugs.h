@@ -20,6 +20,9 @@ enum class LinkBug : std::uint8_t {
     ignore_epochs,     // the runner does not notice that the source has reused offsets
     release_early,     // the runner reports as sent what it has only seen
     trust_dead_line,   // the runner takes a silent connection for a slow one
+    hide_partial,      // the runner lets its cursor vouch for the records that it has left out
+    forget_keys,       // the runner does not name the records that its key filter has chosen
+    forget_starts,     // the runner finds the start of a link by its time
 };
 
 struct LinkBugName {

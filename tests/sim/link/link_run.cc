@@ -9,6 +9,7 @@
 #include "schema/util/to_size.h"
 #include "tests/sim/link/fork_run.h"
 #include "tests/sim/link/link_writer.h"
+#include "tests/sim/link/route_run.h"
 #include "tests/sim/violation.h"
 
 namespace sedge::sim {
@@ -314,18 +315,37 @@ std::string LinkRun::unfinished(const LinkTopicStatus& status, Site& from, Site&
 
 MeshResult run_links(std::uint64_t seed, LinkBug bug, bool is_verbose) {
     return run_on_timeline(seed, is_verbose, [&](Timeline& time) {
-        if (seed % 4 != 3) return LinkRun(time, bug).run();
+        if (seed % 2 == 0) return LinkRun(time, bug).run();
         LinkedSites world(time, kShortLinkTuning, bug);
-        run_forks(time, world);
+        seed % 6 == 3 ? run_forks(time, world) : run_routes(time, world);
     });
 }
 
 std::span<const std::string_view> link_marks() {
-    static constexpr auto kAll = std::to_array<std::string_view>(
-        {"records copied", "records copied over two hops", "sparse copies", "empty copies", "gaps", "abort markers",
-         "compactions", "topics that grow", "topics deleted", "logs that lose their end", "links that fail over",
-         "second runners", "clones", "old disks", "restores", "silent lines", "power cuts",
-         "pieces that arrive after their connection is closed"});
+    static constexpr auto kAll =
+        std::to_array<std::string_view>({"records copied",
+                                         "records copied over two hops",
+                                         "sparse copies",
+                                         "empty copies",
+                                         "gaps",
+                                         "abort markers",
+                                         "compactions",
+                                         "topics that grow",
+                                         "topics deleted",
+                                         "logs that lose their end",
+                                         "links that fail over",
+                                         "second runners",
+                                         "clones",
+                                         "old disks",
+                                         "restores",
+                                         "chains",
+                                         "two routes to one hub",
+                                         "two links to one hub",
+                                         "sites from one image",
+                                         "links from the end",
+                                         "silent lines",
+                                         "power cuts",
+                                         "pieces that arrive after their connection is closed"});
     return kAll;
 }
 

@@ -24,6 +24,9 @@ void RunnerHost::follow_board() {
     const bool is_first = std::exchange(version_, board.version()) == 0;
     std::vector<LinkDefinition> links;
     for (const node::AssignedLink& each : board.assigned()) links.push_back(each.definition);
+    for (LinkDefinition& each : links) {
+        if (around_.bug == LinkBug::forget_starts) each.memory.push_starts.reset();
+    }
     if (node_ != 0 && !links.empty()) around_.time.mark("links that fail over");
     around_.time.note(around_.site.name() + "/n" + std::to_string(node_ + 1) + " runs " + std::to_string(links.size()) +
                       " links");
