@@ -44,6 +44,8 @@ class SettingsRun {
     Buffer next_write(std::size_t site, const std::string& key, std::optional<std::string> value);
     void write_later(std::size_t site);
     void disturb();
+    void grow(Site& site);
+    std::uint32_t partitions_at(Site& site) const;
     void put_back_later(Site& site);
     void write_now(std::size_t site, const std::string& key, const std::string& value);
     Values agree();
@@ -65,11 +67,18 @@ class SettingsRun {
     std::uint64_t written_ = 0;
     std::set<std::string> acknowledged_;
     std::array<bool, 3> is_silent_{};
-    bool has_lost_writes_ = false, compacts_ = false, is_triangle_ = false, is_calm_ = false;
+    bool has_lost_writes_ = false, compacts_ = false, is_triangle_ = false, is_calm_ = false, grows_ = false;
 };
 
 void SettingsRun::run() {
     build();
+    grows_ = random_.one_in(4);
+    if (grows_) {
+        // A target follows its source's partitions only once it has a copy.
+        for (std::size_t site = 0; site < sites_.size(); ++site)
+            write_now(site, any_key(), "first of " + std::to_string(site));
+        agree();
+    }
     for (std::size_t site = 0; site < sites_.size(); ++site) write_later(site);
     for (const std::uint64_t end_us = time_.clock.now_us() + kWritesForUs; time_.clock.now_us() < end_us; disturb())
         world_.pass(random_.magnitude(30'000, 700'000));
@@ -81,16 +90,17 @@ void SettingsRun::run() {
     }
     const Values agreed = agree();
     // Nothing is written afterwards, so the links alone must notice the loss.
-    if (random_.one_in(4)) {
+    if (!grows_ && random_.one_in(4)) {
         recreate_topic(*sites_.at(any_site()));
         if (agree() != agreed) violated("a site's new topic has changed the values");
     }
     if (!compacts_ && !has_lost_writes_) check_arrivals();
 
-    // Whatever its clock says, a site can change a value that it has seen.
+    // Whatever its clock says, a site can change a value that it has seen. Between partitions, only timestamps order
+    // two meshes' writes.
     const std::size_t site = any_site();
     const std::string key = any_key();
-    clock_errors_ms_.at(site) = -2 * kYearMs;
+    clock_errors_ms_.at(site) = (grows_ ? 2 : -2) * kYearMs;
     write_now(site, key, "the last word");
     if (agree()[key] != "the last word") violated("an older value of " + key + " overrides a write in the calm");
 }
@@ -170,7 +180,7 @@ Buffer SettingsRun::next_write(std::size_t site, const std::string& key, std::op
 void SettingsRun::write_now(std::size_t site, const std::string& key, const std::string& value) {
     ProduceRequest request;
     request.topic = kSettingsTopic;
-    request.partition = partition_of_key(as_bytes(key), partitions_);
+    request.partition = partition_of_key(as_bytes(key), partitions_at(*sites_.at(site)));
     world_.ask(*sites_.at(site), request, next_write(site, key, value));
 }
 
@@ -184,7 +194,7 @@ void SettingsRun::write_later(std::size_t site) {
         time_.note(sites_.at(site)->name() + " writes " + key + " = " + value.value_or("nothing"));
         ProduceRequest request;
         request.topic = kSettingsTopic;
-        request.partition = partition_of_key(as_bytes(key), partitions_);
+        request.partition = partition_of_key(as_bytes(key), partitions_at(*sites_.at(site)));
         const auto on_response = [this, value](const ResponseBody* response) {
             if (value && std::get_if<ProduceResponse>(response) != nullptr) acknowledged_.insert(*value);
         };
@@ -197,6 +207,7 @@ void SettingsRun::disturb() {
     const std::size_t index = any_site();
     Site& site = *sites_.at(index);
     const std::size_t node = random_.index(site.size());
+    if (grows_ && random_.one_in(5)) return grow(site);
     switch (random_.below(7)) {
         case 6: return put_back_later(site);
         case 0: return world_.line(site).go_down(random_.magnitude(100'000, 3'000'000));
@@ -216,6 +227,20 @@ void SettingsRun::disturb() {
                     if (std::get_if<CompactResponse>(response) != nullptr) time_.mark("compactions");
                 });
     }
+}
+
+std::uint32_t SettingsRun::partitions_at(Site& site) const {
+    const node::Topic* topic =
+        site.node(0).running() ? site.node(0).broker().catalogue().find(kSettingsTopic) : nullptr;
+    return topic == nullptr ? partitions_ : topic->description.partitions;
+}
+
+void SettingsRun::grow(Site& site) {
+    const std::string partitions = std::to_string(partitions_ + random_.between(1, 3));
+    time_.note(site.name() + " grows to " + partitions + " partitions");
+    time_.mark("growths");
+    world_.call(site, AlterTopicRequest{kSettingsTopic, {{"partitions", partitions}}},
+                [](const ResponseBody* /*response*/) {});
 }
 
 void SettingsRun::put_back_later(Site& site) {
@@ -255,6 +280,7 @@ std::string SettingsRun::disagreement(Values& values, std::uint64_t& ends) {
     for (const auto& [site, name] : links_) {
         const LinkStatus status =
             std::get<ListLinksResponse>(world_.ask(*site, ListLinksRequest{name})).links.at(0).status;
+        if (!status.divergence.empty()) return name + " says: " + status.divergence;
         // In a triangle the empty batches that move cursors cause further ones, so a link is seldom caught up.
         if (status.stall || (status.state != LinkState::caught_up && !is_triangle_))
             return name + " is not done: " + status.stall.value_or(LinkStall{}).message;
@@ -345,7 +371,7 @@ MeshResult run_settings(std::uint64_t seed, SettingsBug bug, bool is_verbose) {
 std::span<const std::string_view> settings_marks() {
     static constexpr auto kAll = std::to_array<std::string_view>(
         {"stars", "rings", "pairs of one-way links", "triangles", "wrong clocks", "compactions", "power cuts",
-         "old disks", "new topics", "repeated winners", "runs in which every write arrived"});
+         "old disks", "growths", "new topics", "repeated winners", "runs in which every write arrived"});
     return kAll;
 }
 
