@@ -88,7 +88,14 @@ void FarRun::run() {
         world_.pass(random_.magnitude(30'000, 900'000));
     if (is_garbled) return time_.mark("garbled responses");
     settle();
-    outlast_far_memory();
+    if (random_.one_in(2)) {
+        outlast_far_memory();
+    } else {
+        side_->lose_state(net_);
+        is_calm_ = false;
+        write_later();
+        world_.pass(random_.magnitude(100'000, 1'500'000));
+    }
     settle();
 }
 
@@ -201,7 +208,7 @@ void FarRun::settle() {
     site_->heal();
     net_.heal();
     world_.pass(2 * kFarLookUs);
-    side_->calm();
+    side_->calm(net_);
     std::string why;
     // The first look may meet a status from before the last write.
     for (int look = 0; look < 2; ++look) {
@@ -218,6 +225,7 @@ std::string FarRun::unfinished() {
         return "the link is " + std::string(to_string(status.state)) + ": " +
                status.stall.value_or(LinkStall{}).message;
     if (status.gaps.records != 0 && !has_old_disk_) violated("the link reports a gap, although nothing was dropped");
+    if (!side_->is_subscribed()) return "the broker lacks the link's filter";
     if (side_->has_dropped_filter()) return "the broker has the filter of an earlier link";
     const ValuesByKey pushed = side_->pushed();
     ValuesByKey stored = read(kPushedTopic);
@@ -281,10 +289,28 @@ MeshResult run_far(std::uint64_t seed, FarBug bug, bool is_verbose) {
 }
 
 std::span<const std::string_view> far_marks() {
-    static constexpr auto kAll = std::to_array<std::string_view>(
-        {"Kafka with transactions", "Kafka without transactions", "MQTT brokers", "refusals of MQTT 5", "hang-ups",
-         "dead letters", "earlier links", "fenced transactions", "transactions that time out", "moved leaders",
-         "silent lines", "second runners", "power cuts", "old disks", "commits in doubt", "garbled responses"});
+    static constexpr auto kAll = std::to_array<std::string_view>({"Kafka with transactions",
+                                                                  "Kafka without transactions",
+                                                                  "MQTT brokers",
+                                                                  "refusals of MQTT 5",
+                                                                  "hang-ups",
+                                                                  "dead letters",
+                                                                  "earlier links",
+                                                                  "fenced transactions",
+                                                                  "transactions that time out",
+                                                                  "moved leaders",
+                                                                  "silent lines",
+                                                                  "second runners",
+                                                                  "power cuts",
+                                                                  "old disks",
+                                                                  "forbidden messages",
+                                                                  "messages of QoS 2",
+                                                                  "sessions without their filters",
+                                                                  "targets made anew",
+                                                                  "sources put back",
+                                                                  "throttled connections",
+                                                                  "commits in doubt",
+                                                                  "garbled responses"});
     return kAll;
 }
 

@@ -66,13 +66,41 @@ class KafkaSide final : public FarSide {
                 each.is_compacted_away |= each.outcome == KafkaLogs::Outcome::aborted && time_.random.one_in(3);
         }
     }
-    void calm() override {
+    void lose_state(FarNet& net) override {
+        auto& topics = model_.logs().topics();
+        net.reset_connections();
+        if (time_.random.one_in(2)) {
+            time_.note("Kafka's target is made anew, with the same id");
+            time_.mark("targets made anew");
+            for (KafkaLogs::Partition& each : topics.at(std::string(kPushedTopic))) each = {each.leader};
+            return model_.logs().forget_offsets();
+        }
+        time_.note("Kafka's source is put back");
+        time_.mark("sources put back");
+        pulled_before_ = values_of(pulled_topic());
+        for (KafkaLogs::Partition& each : topics.at(pulled_topic())) {
+            each.batches.resize(time_.random.index(each.batches.size() + 1));
+            while (!each.batches.empty() && each.batches.back().header.is_transactional &&
+                   each.batches.back().header.marker == Marker::none)
+                each.batches.pop_back();
+            each.epoch = each.batches.empty() ? 0 : each.batches.back().header.epoch.value;
+        }
+    }
+    void calm(FarNet& /*net*/) override {
         if (session_) (void)model_.logs().end(kClient, *session_, true);
     }
     void forget_link() override { model_.logs().forget_offsets(); }
 
     ValuesByKey pushed() override { return values_of(std::string(kPushedTopic)); }
-    ValuesByKey to_pull() override { return values_of(pulled_topic()); }
+    ValuesByKey to_pull() override {
+        ValuesByKey all = pulled_before_;
+        for (const auto& [key, values] : values_of(pulled_topic())) {
+            for (const std::string& each : values) {
+                if (std::ranges::count(all[key], each) == 0) all[key].push_back(each);
+            }
+        }
+        return all;
+    }
 
   private:
     static constexpr const char* kClient = "client";
@@ -102,14 +130,17 @@ class KafkaSide final : public FarSide {
     KafkaModel model_;
     const std::uint32_t partitions_;
     std::optional<KafkaLogs::Session> session_;
+    ValuesByKey pulled_before_;  // the source was put back
 };
 
 class MqttSide final : public FarSide {
   public:
     MqttSide(Timeline& time, FarBug bug)
-        : terms_{!time.random.one_in(3), static_cast<std::uint16_t>(time.random.magnitude(5, 500)),
-                 kRefusedValueBytes - 1'000, time.random.one_in(2)},
-          model_(time, bug, terms_) {
+        : terms_{!time.random.one_in(3),     static_cast<std::uint16_t>(time.random.magnitude(5, 500)),
+                 kRefusedValueBytes - 1'000, time.random.one_in(2),
+                 time.random.one_in(3),      time.random.one_in(4)},
+          model_(time, bug, terms_),
+          random_(time.random) {
         time.mark("MQTT brokers");
     }
 
@@ -127,15 +158,24 @@ class MqttSide final : public FarSide {
     bool pulls_once() const override { return false; }
 
     void write(const std::string& key, const std::string& value) override {
-        if (model_.publish({key, value})) to_pull_[key].push_back(value);
+        if (model_.publish({key, value, {}, random_.one_in(20)})) to_pull_[key].push_back(value);
     }
-    void disturb(FarNet& net) override { net.reset_connections(); }
+    void disturb(FarNet& net) override {
+        model_.forbid_all(has_forbidden_ = random_.one_in(3));
+        net.reset_connections();
+    }
+    void calm(FarNet& net) override {
+        model_.forbid_all(false);
+        if (std::exchange(has_forbidden_, false)) net.reset_connections();
+    }
+    void lose_state(FarNet& /*net*/) override { model_.forget_filters(); }
+    bool is_subscribed() const override { return model_.has_filter(terms_.has_version_5 ? "#" : "d/#"); }
 
     bool has_dropped_filter() const override { return model_.has_filter(kDroppedFilter); }
     ValuesByKey pushed() override {
         ValuesByKey values;
-        for (const auto& [topic, payload] : model_.received())
-            values[topic.substr(topic.find('/') + 1)].push_back(payload);
+        for (const auto& message : model_.received())
+            values[message.topic.substr(message.topic.find('/') + 1)].push_back(message.payload);
         return values;
     }
     ValuesByKey to_pull() override { return to_pull_; }
@@ -143,6 +183,8 @@ class MqttSide final : public FarSide {
   private:
     const MqttModel::Terms terms_;
     MqttModel model_;
+    Random& random_;
+    bool has_forbidden_ = false;
     ValuesByKey to_pull_;
 };
 

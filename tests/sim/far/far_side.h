@@ -33,7 +33,10 @@ class FarSide {
     virtual void write(const std::string& key, const std::string& value) = 0;
     virtual void disturb(FarNet& net) = 0;
     // Ends what its client has left open.
-    virtual void calm() {}
+    virtual void calm(FarNet& net) = 0;
+    // While the link is idle, it loses records or subscriptions.
+    virtual void lose_state(FarNet& net) = 0;
+    virtual bool is_subscribed() const { return true; }
     // A long outage: it forgets what it keeps of an idle link.
     virtual void forget_link() {}
 

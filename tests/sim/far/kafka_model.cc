@@ -54,7 +54,7 @@ void KafkaModel::accept(const std::shared_ptr<FarPeer>& peer) {
     const auto client = std::make_shared<Client>(Client{peer, peer->endpoint.starts_with("k1") ? 0 : 1});
     peer->on_bytes = [this, client](ByteView bytes) {
         client->input.insert(client->input.end(), bytes.begin(), bytes.end());
-        if (client->waiting_since_us == 0) serve(client);
+        if (client->waiting_since_us == 0 && client->throttle_ms == 0) serve(client);
     };
 }
 
@@ -90,10 +90,20 @@ void KafkaModel::serve(const std::shared_ptr<Client>& client) {
         if (api->encoding(header.version).is_flexible) response.push_back({});
         KafkaWriter out(api->response, api->encoding(header.version), response);
         respond(*client, header.key, *request, out);
+        if (api->key == ApiKey::produce && time_.random.one_in(60)) {
+            client->throttle_ms = time_.random.magnitude(100, 4'000);
+            out.count("throttle_ms", client->throttle_ms);
+        }
         out.finish();
         store_be(response, 0, 4, std::ssize(response) - 4);
         client->input.erase(client->input.begin(), client->input.begin() + 4 + std::ssize(frame));
         client->peer->send(std::move(response));
+        if (client->throttle_ms == 0) continue;
+        time_.mark("throttled connections");
+        return time_.later(client->throttle_ms * 1'000, [this, client] {
+            client->throttle_ms = 0;
+            serve(client);
+        });
     }
 }
 

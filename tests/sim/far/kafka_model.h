@@ -38,6 +38,7 @@ class KafkaModel {
         std::int64_t broker = 0;
         Buffer input{};
         std::uint64_t waiting_since_us = 0;  // 0: no request is held back
+        std::uint64_t throttle_ms = 0;       // it reads nothing for so long after this response
     };
 
     void serve(const std::shared_ptr<Client>& client);

@@ -36,6 +36,11 @@ void MqttModel::on_packet(const std::shared_ptr<Client>& client, const wire::Pac
         std::erase_if(queue_, [&](const Queued& each) { return each.id == puback->id; });
         return deliver();
     }
+    if (const auto* pubrec = std::get_if<wire::Pubrec>(&packet)) {
+        send(*client, wire::Pubrel{pubrec->id});
+        return on_packet(client, wire::Puback{pubrec->id});
+    }
+    if (std::holds_alternative<wire::Pubcomp>(packet)) return time_.mark("messages of QoS 2");
     if (const auto* unsubscribe = std::get_if<wire::Unsubscribe>(&packet)) {
         for (const std::string_view each : unsubscribe->filters) filters_.erase(std::string(each));
         return send(*client,
@@ -55,27 +60,37 @@ void MqttModel::on_connect(const std::shared_ptr<Client>& client, const wire::Co
     }
     if (current_ && !current_->peer->is_closed) current_->peer->close();
     current_ = client;
+    client->is_forbidden = is_forbidden_;
     if (connect.clean_start) {
         filters_.clear();
         queue_.clear();
     }
-    send(*client, wire::Connack{!filters_.empty(), wire::Reason::success, {.receive_maximum = terms_.receive_maximum}});
+    send(*client, wire::Connack{std::exchange(has_session_, true) && !connect.clean_start,
+                                wire::Reason::success,
+                                {.receive_maximum = terms_.receive_maximum}});
     for (Queued& each : queue_) each.is_sent = false;
     deliver();
 }
 
 void MqttModel::on_publish(const Client& client, const wire::Publish& publish) {
     require(publish.qos == wire::QoS::at_least_once, "a link publishes with QoS 1");
+    if (client.is_forbidden) {
+        time_.mark("forbidden messages");
+        return send(client, wire::Puback{publish.id, wire::Reason::not_authorized});
+    }
     if (publish.payload.size() > terms_.max_payload_bytes) {
         if (terms_.names_refusals && client.version == wire::Version::v5)
-            return send(client, wire::Puback{publish.id, wire::Reason::not_authorized});
+            return send(client, wire::Puback{publish.id, wire::Reason::packet_too_large});
         time_.mark("hang-ups");
         return bug_ == FarBug::ignore_hang_up ? send(client, wire::Puback{publish.id}) : client.peer->close();
     }
-    const Message& message =
+    Message& message =
         received_.emplace_back(Message{std::string(publish.topic), std::string(as_text(publish.payload))});
+    for (const auto& [name, value] : publish.properties.user_properties) message.properties.emplace_back(name, value);
     send(client, wire::Puback{publish.id});
-    const auto returns = [&](const auto& each) { return !each.second && mqtt::matches(each.first, message.topic); };
+    const auto returns = [&](const auto& each) {
+        return (!each.second || terms_.ignores_no_local) && mqtt::matches(each.first, message.topic);
+    };
     if (std::ranges::any_of(filters_, returns)) this->publish(message);
 }
 
@@ -87,12 +102,26 @@ bool MqttModel::publish(const Message& message) {
     return true;
 }
 
+void MqttModel::forget_filters() {
+    time_.mark("sessions without their filters");
+    filters_.clear();
+    if (current_ && !current_->peer->is_closed) current_->peer->close();
+}
+
 void MqttModel::deliver() {
     for (std::size_t i = 0; current_ && i < std::min<std::size_t>(queue_.size(), terms_.receive_maximum); ++i) {
         Queued& next = queue_[i];
         if (std::exchange(next.is_sent, true)) continue;
-        send(*current_, wire::Publish{next.message.topic, as_bytes(next.message.payload), wire::QoS::at_least_once,
-                                      false, false, next.id});
+        wire::Publish publish{next.message.topic,
+                              as_bytes(next.message.payload),
+                              terms_.has_qos_2 ? wire::QoS::exactly_once : wire::QoS::at_least_once,
+                              false,
+                              false,
+                              next.id};
+        if (next.message.is_odd) publish.properties = {.payload_format = 2, .response_topic = "replies/#"};
+        for (const auto& [name, value] : next.message.properties)
+            publish.properties.user_properties.push_back({name, value});
+        send(*current_, publish);
     }
     if (bug_ == FarBug::acknowledge_early) std::erase_if(queue_, [](const Queued& each) { return each.is_sent; });
 }

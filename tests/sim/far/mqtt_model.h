@@ -21,9 +21,13 @@ class MqttModel {
         std::uint16_t receive_maximum = 20;
         std::size_t max_payload_bytes = SIZE_MAX;  // it hangs up at a larger one, or with `names_refusals` refuses it
         bool names_refusals = false;
+        bool ignores_no_local = false;  // as AWS IoT Core does
+        bool has_qos_2 = false;         // the session's former client has subscribed with it
     };
     struct Message {
         std::string topic, payload;
+        std::vector<std::pair<std::string, std::string>> properties{};
+        bool is_odd = false;  // it has invalid properties, which Mosquitto passes on
     };
 
     MqttModel(Timeline& time, FarBug bug, const Terms& terms) : time_(time), bug_(bug), terms_(terms) {}
@@ -32,6 +36,10 @@ class MqttModel {
     // From another client. False if the session has no subscription for it.
     bool publish(const Message& message);
     bool has_filter(std::string_view filter) const { return filters_.contains(filter); }
+    // A mistake in the ACL. Only version 5 would tell the link.
+    void forbid_all(bool is_forbidden) { is_forbidden_ = is_forbidden && terms_.has_version_5; }
+    // It crashes, and comes back with the session but without its filters.
+    void forget_filters();
     // What the link has published, in the order of its arrival.
     const std::vector<Message>& received() const { return received_; }
 
@@ -40,6 +48,7 @@ class MqttModel {
         std::shared_ptr<FarPeer> peer;
         gateway::mqtt::PacketDecoder decoder{};
         gateway::mqtt::Version version = gateway::mqtt::Version::v5;
+        bool is_forbidden = false;
     };
     struct Queued {
         Message message;
@@ -61,6 +70,7 @@ class MqttModel {
     std::deque<Queued> queue_;
     gateway::mqtt::PacketId last_id_ = 0;
     std::vector<Message> received_;
+    bool is_forbidden_ = false, has_session_ = false;
 };
 
 }  // namespace sedge::sim
