@@ -1,0 +1,106 @@
+"""Links that copy only a part, and records that have several ways to a hub."""
+
+import json
+
+import pytest
+
+from harness import Sedge, wait_until
+from link_support import create_link, expect, numbered, values_of, wait_caught_up, wait_stalled, write
+from uplink_proxy import UplinkProxy
+
+
+@pytest.fixture
+def site(new_node):
+    return new_node("site").start()
+
+
+@pytest.fixture
+def hub(new_node):
+    return new_node("hub").start()
+
+
+def produce(node, *records):
+    Sedge(node).run("topic", "create", "t", "--if-not-exists")
+    Sedge(node).run("produce", "t", "--input", "json", stdin=json.dumps(records).encode())
+
+
+def keyed(*keys):
+    return [{"key": key, "value": key} for key in keys]
+
+
+def test_a_second_route_brings_the_keys_that_a_filter_has_passed(new_node, site, hub):
+    relay = new_node("relay").start()
+    produce(site, *keyed("heat/1", "alarm/1", "heat/2", "alarm/2"))
+    create_link(site, "fast", hub, "--push", "t", "--key", "alarm/#")
+    wait_caught_up(site, "fast")
+    create_link(site, "slow", relay, "--push", "t")
+    wait_caught_up(site, "slow")
+    create_link(relay, "up", hub, "--push", "t")
+    wait_caught_up(relay, "up")
+    assert values_of(hub, "t") == [b"alarm/1", b"alarm/2", b"heat/1", b"heat/2"]
+
+
+def test_two_filters_cannot_share_a_cursor_under_two_addresses(site, hub):
+    produce(site, *keyed("heat/1", "alarm/1"))
+    create_link(site, "alarms", hub, "--push", "t", "--key", "alarm/#")
+    with_other_address = UplinkProxy(hub.address)
+    try:
+        create_link(site, "heat", hub, "--push", "t", "--key", "heat/#", via=with_other_address.address)
+        assert "'alarms'" in wait_stalled(site, "heat", "cursor_shared")["stall"]["message"]
+    finally:
+        with_other_address.cut()
+
+
+def test_from_end_goes_by_offsets_whatever_the_timestamps_say(site, hub):
+    produce(site, {"value": "before", "timestamp_ms": 4_000_000_000_000})
+    hub.stop()
+    create_link(site, "up", hub, "--push", "t", "--from", "end")
+    produce(site, {"value": "after", "timestamp_ms": 1_000})
+    site.restart()
+    hub.start()
+    wait_caught_up(site, "up")
+    assert values_of(hub, "t") == [b"after"]
+
+
+def test_an_idle_push_refills_a_deleted_target(site, hub):
+    sent = write(site, "t", numbered(0, 5))
+    create_link(site, "up", hub, "--push", "t", "--keep-alive", "10m")
+    assert wait_caught_up(site, "up")["keep_alive_ms"] == 600_000
+    Sedge(hub).run("topic", "delete", "t")
+    expect(hub, "t", sent)
+
+
+def test_lines_that_are_shipped_again_after_a_restore_arrive_once(new_node, site, hub, tmp_path):
+    def ship(node, end):
+        with (tmp_path / "log").open("ab") as log:
+            log.write(b"".join(line + b"\n" for line in numbered(end - 10, end)))
+        Sedge(node).run("ship", "t", log.name, "--state", tmp_path / "state", "-e")
+        create_link(node, "up", hub, "--push", "t")
+        expect(hub, "t", numbered(0, end))
+
+    Sedge(site).run("topic", "create", "t")
+    ship(site, 10)
+    Sedge(site).run("backup", tmp_path / "backup")
+    ship(site, 20)
+    site.kill()
+    successor = new_node("successor").start()
+    Sedge(successor).run("restore", tmp_path / "backup")
+    ship(successor, 30)
+
+
+def test_a_missing_value_is_copied_only_to_a_side_that_cannot_have_deleted_it(site, hub):
+    def keys_of(node):
+        return {json.loads(line)["key"] for line in Sedge(node).lines("--json", "kv", "list", "t")}
+
+    for node in (site, hub):
+        Sedge(node).run("topic", "create", "t", "-c", "cleanup=compact")
+    produce(hub, *keyed("purged"))
+    Sedge(hub).run("topic", "purge", "t", "--before", 1)
+    produce(hub, *keyed("of-hub", "both/1"))
+    produce(site, *keyed("of-site", "both/2"))
+    create_link(site, "up", hub, "--push", "t", "--pull", "t", "--key", "both/#")
+    wait_until(lambda: keys_of(site) & keys_of(hub) == {"both/1", "both/2"}, "the cursors have passed all keys")
+    create_link(site, "up", hub, "--push", "t", "--pull", "t", "--replace")
+    wait_until(lambda: "of-hub" in keys_of(site), "the repair")
+    assert "sedge kv put" in wait_until(lambda: Sedge(site).advice("link_diverged"), "the problem in health")
+    assert "of-site" not in keys_of(hub)
