@@ -3,6 +3,7 @@
 import base64
 import json
 import os
+import shutil
 import tarfile
 from contextlib import closing
 
@@ -170,6 +171,31 @@ def test_a_link_that_returns_to_a_former_client_id_doubles_nothing(site, far):
         values += write(site, "readings", numbered(len(values), len(values) + 10))
         expect(site, far, "readings", values)
     wait_until(lambda: Sedge(site).advice("link_cursor_forgotten"), "the notice in health")
+
+
+def test_a_pull_goes_on_where_a_source_that_was_put_back_has_parted(site, far, tmp_path):
+    sent = write(far, "t", numbered(0, 10))
+    far.stop()
+    shutil.copytree(far.data, tmp_path / "older")
+    sent += write(far.start(), "t", numbered(10, 20))
+    link(site, plain(far), "--pull", "t")
+    expect(site, site, "t", sent)
+    site.stop()
+    far.stop()
+    shutil.rmtree(far.data)
+    shutil.move(tmp_path / "older", far.data)
+    sent += write(far.start(), "t", numbered(100, 130))
+    expect(site.start(), site, "t", sent)
+
+
+def test_a_far_topic_that_is_made_anew_is_filled_once(site, far):
+    create_topic(far, "t")
+    sent = write(site, "t", numbered(0, 10))
+    link(site, plain(far), "--push", "t")
+    expect(site, far, "t", sent)
+    Sedge(far).run("topic", "delete", "t")
+    create_topic(far, "t")
+    expect(site, far, "t", sent + write(site, "t", numbered(10, 20)))
 
 
 def test_a_pull_leaves_out_aborted_transactions(site, far):
