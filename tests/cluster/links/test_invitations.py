@@ -385,6 +385,34 @@ def test_an_invitation_outlives_a_restore(new_node, keys, site, tmp_path):
     assert users_of(restored).keys() == {"mosjoen", "rognan"}
 
 
+def test_a_removed_site_stays_out_after_a_restore(new_node, keys, tmp_path):
+    hub, key = new_node("lost", keys=keys, options=SMALL).start(), zmq.curve_keypair()[0].decode()
+    invited = invite(hub, "fleet", "--uses", 3).keys()
+    with Client(hub, keys=invited) as client:
+        assert enrol(client, "stolen", key)[0] == "ok"
+    Sedge(hub).run("user", "remove", "stolen")
+    Sedge(hub).run("backup", tmp_path / "backup")
+    hub.kill()
+    shutil.rmtree(hub.data)
+    Sedge(hub.start()).run("restore", tmp_path / "backup")
+    with Client(hub, keys=invited) as client:
+        assert enrol(client, "stolen", key)[0] == "not_authorized"
+        assert enrol(client, "honest")[0] == "ok"
+
+
+def test_a_site_with_some_keys_reaches_no_others_and_learns_no_sources(new_node, keys):
+    hub = new_node("keyed", keys=keys, options=SMALL).start()
+    Sedge(hub).run("topic", "create", "shared")
+    reader = add_user([hub], "reader", [])
+    Sedge(hub).run("acl", "allow", "*", "read", "--topic", "shared", "--key", "dev/{user}/#")
+    Sedge(hub).run("acl", "allow", "reader", "read", "--topic", "shared", "--key", "dev/boiler/heat")
+    with Client(hub, keys=invite(hub, "fleet").keys()) as client:
+        assert enrol(client, "boiler")[0] == "not_authorized"
+        assert enrol(client, "pump")[0] == "ok"
+    with Client(hub, keys=reader) as client:
+        assert ask(client, "origin_cursors", topic="shared", partition=0)[0] == "not_authorized"
+
+
 def test_sites_at_three_nodes_never_exceed_the_count(new_node, keys):
     uses, names = 10, [f"site{number:02}" for number in range(30)]
     mesh = Mesh(new_node, 3, keys=keys).start()
