@@ -132,6 +132,11 @@ class FarKafka:
         words = ["--add", *users, f"--operation={operation}", "--resource-pattern-type=prefixed", *prefixes]
         self._tool("org.apache.kafka.tools.AclCommand", *words)
 
+    def set_quota(self, bytes_per_second: int) -> None:
+        """For all links, in each direction."""
+        rates = ",".join(f"{side}_byte_rate={bytes_per_second}" for side in ("producer", "consumer"))
+        self._tool("org.apache.kafka.tools.ConfigCommand", "--alter", "--client", "sedge-link", "--add-config", rates)
+
     def console_consumer(self, topic: str, count: int) -> list[list[bytes]]:
         """The lines KEY, tab, VALUE of each partition, as Kafka's own consumer reads them with read_committed."""
         words = ["--topic", topic, "--from-beginning", "--isolation-level=read_committed", "--max-messages", count]

@@ -256,6 +256,16 @@ def check_refused_record(
     assert links.wait_caught_up()["dead_letters"] == 1 and links.read_here(letters) == [b"\t" + value]
 
 
+def check_quota(links: Links) -> None:
+    """Each record earns a pause that is longer than the link waits for a silent line."""
+    lines = [b"image\t" + os.urandom(300_000).hex().encode() for _ in range(3)]
+    links.new_topic("limited", lines)
+    links.far.set_quota(15_000)
+    links.create(links.over_the_line, "--push", "limited", "--compression", "none")
+    links.expect_there("limited", lines)
+    links.site.say("a push has kept to the quota")
+
+
 def run(site: Site) -> str:
     links, lines = Links(site), real_lines(site.link_lines)
     site.say(f"Kafka {NEWEST_KAFKA_VERSION} runs")
@@ -268,4 +278,7 @@ def run(site: Site) -> str:
     check_refused_record(links, "compacted", compacted, few, b"no key", ("invalid_record", "without a key"))
     check_push(links, lines)
     check_pull(links, lines)
-    return f"{len(lines)} lines each way, once and in order; {len(USERS)} logins, a proxy, and 2 refused records"
+    check_quota(links)
+    return (
+        f"{len(lines)} lines each way, once and in order; {len(USERS)} logins, a proxy, a quota and 2 refused records"
+    )

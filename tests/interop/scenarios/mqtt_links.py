@@ -17,6 +17,7 @@ from ..site import Site
 LINK = "far"
 PUSHED, PULLED = "up", "mqtt"  # topics of the mesh
 IN_FLIGHT = 1_000
+MAX_PAYLOAD_BYTES = 500_000
 
 
 class Subscriber:
@@ -45,7 +46,12 @@ class Bridge:
 
     def __init__(self, site: Site) -> None:
         self._site = site
-        self._broker = Mosquitto(site.folder / "broker", *OPEN_BROKER, f"max_inflight_messages {IN_FLIGHT}")
+        self._broker = Mosquitto(
+            site.folder / "broker",
+            *OPEN_BROKER,
+            f"max_inflight_messages {IN_FLIGHT}",
+            f"message_size_limit {MAX_PAYLOAD_BYTES}",
+        )
         self._broker.log_path = site.logs / "mosquitto.log"
         site.at_exit(self._broker.start().kill)
         self._line = UplinkProxy(self._broker.address)
@@ -54,7 +60,9 @@ class Bridge:
         for topic in (PUSHED, PULLED):
             site.mesh.create_topic(topic)
         remote = f"mqtt://{self._line.address}"
-        site.sedge.run("link", "create", LINK, "--remote", remote, "--push", PUSHED, "--pull", "down/#")
+        site.sedge.run(
+            "link", "create", LINK, "--remote", remote, "--push", PUSHED, "--pull", "down/#", "--dead-letter", "refused"
+        )
         self._runner = self._wait_for_state("caught_up")
 
     def _wait_for_state(self, state: str) -> Node:
@@ -84,6 +92,13 @@ class Bridge:
         site.wait(lambda: lines[-1] in self.pulled("-o", -2 * IN_FLIGHT), "the last line in the mesh")
         site.say(f"{len(lines)} more lines have passed each way")
         site.restart_killed_nodes()
+
+    def pass_size_limit(self) -> None:
+        large = b"x" * (MAX_PAYLOAD_BYTES + 1)
+        self._site.sedge.run("produce", PUSHED, "-k", "up/lines", stdin=large + b"\nbehind it\n")
+        self._site.wait(lambda: self.subscriber.has(b"behind it"), "the line behind the large one")
+        self._wait_for_state("caught_up")
+        assert self._site.sedge.run("consume", "refused", "-e").stdout == large + b"\n"
 
     def kill_runner(self) -> None:
         self._runner.kill()
@@ -140,4 +155,5 @@ def run(site: Site) -> str:
 
     up = repeats_in(bridge.subscriber.lines(), lines, "at Mosquitto's subscriber")
     down = repeats_in(bridge.pulled(), lines, "in the mesh")
+    bridge.pass_size_limit()
     return f"{len(lines)} lines each way, in order; {up} came again upwards, and {down} downwards"
