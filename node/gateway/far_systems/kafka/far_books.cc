@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <numeric>
 #include <utility>
 
 #include "node/gateway/far_systems/kafka/kafka_producer.h"
@@ -103,15 +104,22 @@ void FarBooks::ask_kafka(const std::shared_ptr<Reading>& reading, std::size_t in
 void FarBooks::check_target(const std::shared_ptr<Reading>& reading) {
     const std::string& target = reading->question.target;
     const auto [partition, end] = reading->local_book.target_end();
-    if (end == Offset{}) return finish(*reading, false);
+    if (reading->books.front().cursors().empty() || !context_.link.remote.profile.empty())
+        return finish(*reading, false);
     if (losses_.is_doubted(reading->question.sources.front()) ||
         partition.value >= client_.topic(target).partitions.size())
         return finish(*reading, true);
-    const auto on_end = [this, reading, had = end](const Result<KafkaCatalogue::Offsets>& found) {
+    // A book from Kafka, or of an earlier release, has no end yet.
+    std::vector<std::uint32_t> asked(end == Offset{} ? client_.topic(target).partitions.size() : 1);
+    std::iota(asked.begin(), asked.end(), partition.value);
+    const auto on_ends = [this, reading, had = end](const Result<KafkaCatalogue::Offsets>& found) {
         if (!found.ok()) return reading->done(found.status(), false);
-        finish(*reading, std::cmp_less(found->begin()->second, had.value));
+        const auto longest = std::ranges::max_element(*found, {}, [](const auto& each) { return each.second; });
+        const Offset present{static_cast<std::uint64_t>(std::max<std::int64_t>(longest->second, 0))};
+        if (had == Offset{}) reading->local_book.set_target_end({PartitionIndex{longest->first}, present});
+        finish(*reading, present < had);
     };
-    catalogue_.find_offsets(target, {partition.value}, KafkaCatalogue::kLatest, on_end, Isolation::uncommitted);
+    catalogue_.find_offsets(target, asked, KafkaCatalogue::kLatest, on_ends, Isolation::uncommitted);
 }
 
 void FarBooks::finish(Reading& reading, bool has_lost_records) {
@@ -123,7 +131,7 @@ void FarBooks::finish(Reading& reading, bool has_lost_records) {
         if (reading.kafka_has_own && !is_ahead(reading.local_book, book)) losses_.count_gap(client_.wall_ms());
         if (!reading.kafka_has_own) std::ranges::fill(reading.books, CursorBook(place_of(target)));
         local_.forget(source);
-        losses_.on_shortened(target);
+        losses_.on_shortened(target, source);
     }
     book.set_target_end(has_lost_records ? TargetEnd{} : reading.local_book.target_end());
     losses_.on_book(target, client_.topic(target).id, source, book.target_end());

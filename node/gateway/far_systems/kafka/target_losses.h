@@ -30,12 +30,15 @@ class TargetLosses {
             known.ends[partition] = first + count;
             return true;
         }
-        doubted_.insert(known.sources.begin(), known.sources.end());
-        known.ends.clear();
-        ++known.losses;
+        doubt_all(known);
         return false;
     }
-    void on_shortened(const std::string& target) { targets_[target].ends.clear(); }
+    // The refill of this source could hide the loss from the others.
+    void on_shortened(const std::string& target, std::uint64_t source) {
+        Target& known = targets_[target];
+        if (known.sources.contains(source) && !is_doubted(source)) doubt_all(known);
+        known.ends.clear();
+    }
     // Kafka still has the cursor of lost records, so nobody knows which to send again.
     void count_gap(std::uint64_t wall_ms) { gaps_ = {gaps_.records + 1, wall_ms}; }
 
@@ -54,6 +57,12 @@ class TargetLosses {
         std::set<std::uint64_t> sources{};
         std::uint8_t losses = 0;
     };
+
+    void doubt_all(Target& known) {
+        doubted_.insert(known.sources.begin(), known.sources.end());
+        known.ends.clear();
+        ++known.losses;
+    }
 
     std::map<std::string, Target> targets_;
     std::set<std::uint64_t> doubted_;
