@@ -232,7 +232,8 @@ void PartitionCopy::on_searched(std::uint64_t now_ms, const HistorySearch::Found
     const Epoch leading = route_.source.side == Side::system ? position.last_epoch : leader_epoch_;
     const auto is_ahead = [&](const EpochEnd& each) { return each.epoch == leading && each.end > end_; };
     if (position.last_epoch == leading && std::ranges::any_of(history_.epochs_of(name().tag()), is_ahead)) {
-        if (begin_generation(now_ms, position)) {
+        if (begin_generation(now_ms, source_audit_.confirmed().value_or(position))) {
+            if (source_audit_.confirmed()) return;
             ++missed_;  // no copy has told where the two part
             gap_ms_ = now_ms;
             return;

@@ -52,6 +52,7 @@ void SourceAudit::start(Epoch newest, Done done) {
     generation_ = newest.value >> kGenerationShift;
     has_parted_ = false;
     scanned_bytes_ = 0;
+    confirmed_.reset();
     target_.start(OriginCursorsRequest{pair_.target, partition_, route_.source.mesh_id, pair_.source},
                   [this](const Reply& reply) {
                       if (reply.error() != nullptr) return finish(reply.now_ms, reply.status());
@@ -85,7 +86,8 @@ void SourceAudit::test_last_copy(std::uint64_t now_ms, Offset end, std::uint64_t
              if (!has_parted_ && found->generation != generation_) return finish(later_ms, fork_at({}));
              compare(*found, found->origin,
                      [this, copy = *found, fork_at](std::uint64_t last_ms, std::optional<Epoch> epoch) {
-                         if (epoch) return finish(last_ms, fork_at({copy.origin + 1, *epoch}));
+                         if (epoch)
+                             return finish(last_ms, fork_at(confirmed_.emplace(ReadPosition{copy.origin + 1, *epoch})));
                          has_parted_ = true;
                          bisect(last_ms, {}, copy.at, copy.generation);
                      });

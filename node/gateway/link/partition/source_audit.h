@@ -31,6 +31,8 @@ class SourceAudit {
     // `newest`: the highest epoch of the receiver's cursors.
     void start(Epoch newest, Done done);
     void cancel();
+    // Behind the newest copy, if the last audit has found its original.
+    const std::optional<ReadPosition>& confirmed() const { return confirmed_; }
 
     // False if the source has had too many.
     bool begin_generation();
@@ -61,6 +63,7 @@ class SourceAudit {
     const PartitionIndex partition_;
     RequestChannel::Call target_, source_;
     Done done_;
+    std::optional<ReadPosition> confirmed_;
     std::uint32_t generation_ = 0;
     bool has_parted_ = false;
     std::uint64_t scanned_bytes_ = 0;
