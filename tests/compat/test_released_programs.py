@@ -2,12 +2,13 @@
 
 import hashlib
 import os
+import subprocess
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
 
-from harness import Node, Sedge, SmallDisk
+from harness import Keys, Node, Sedge, SmallDisk
 from harness.node import BIN
 from releases import RELEASES, Release
 
@@ -125,3 +126,12 @@ def test_only_real_damage_counts_after_0_1_has_opened_a_directory_of_0_2(
         assert is_damaged or values_in(node) == ["written by 0.2", "written by 0.1"]
         assert node.stop() == 0
     assert (" damaged " in (node.data / "journal/manifest").read_text()) == is_damaged
+
+
+@pytest.mark.parametrize("release", RELEASES[1:], ids=str)
+def test_a_released_backup_fails_if_it_would_drop_rights(new_node: NewNode, release: Release, tmp_path: Path) -> None:
+    node = new_node(options=OPTIONS, keys=Keys(tmp_path / "keys")).start()
+    Sedge(node).run("acl", "allow", "*", "write", "--topic", "t", "--key", "dev/{user}/#")
+    words = Sedge(node).command("backup", tmp_path / "backup")[1:]
+    done = subprocess.run([release.programs / "sedge", *words], capture_output=True, check=False)
+    assert (done.returncode == 0) == (str(release) != "0.2"), done.stderr
