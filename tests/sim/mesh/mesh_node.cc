@@ -318,7 +318,16 @@ bool MeshNode::complete(node::Now now, std::uint64_t now_us) {
         const node::ReadEffect read = std::move(reads_.front().second);
         reads_.pop_front();
         const auto* records = std::get_if<node::ReadRecords>(&read);
-        node::ReadResult result{node::ReadResult::Outcome::failed, {}, {}, {}};  // nobody asks for times
+        node::ReadResult result{node::ReadResult::Outcome::failed, {}, {}, {}};
+        if (const auto* time = std::get_if<node::FindTime>(&read)) {
+            result = {};
+            result.offset = time->end;
+            const auto take = [&](Offset offset, const RecordView& record) {
+                if (offset >= time->start && record.timestamp_ms >= time->timestamp_ms) result.offset = std::min(result.offset, offset);
+                return true;
+            };
+            for (const auto& [base, batch] : disk_.log(time->partition)) (void)for_each_record(batch.view(), take);
+        }
         if (const auto* keep = std::get_if<node::KeepAside>(&read); keep != nullptr && !(keep->may_be_committed && is_full_)) result = {};
         if (records != nullptr)
             result = records->replacement.empty() ? disk_.read(*records, bug_ != MeshBug::skip_checksum)
