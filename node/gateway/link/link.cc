@@ -73,7 +73,7 @@ void Link::poll(Moment& moment, const Backlogs& rivals, const All& all) {
     }
     follow_connection();
     if (system_) system_->poll(moment);
-    take_notes(moment, all);
+    take_notes(moment);
 
     const std::uint64_t now_ms = moment.now_ms();
     if (samples_.empty() || now_ms >= samples_.back().at_ms + kRateSampleMs) samples_.push_back(sample(now_ms));
@@ -121,14 +121,13 @@ CursorRivals Link::cursor_rivals(const All& all) const {
     return rivals;
 }
 
-void Link::take_notes(Moment& moment, const All& all) {
+void Link::take_notes(Moment& moment) {
     const LinkMemory& known = definition_.memory;
     const std::optional<Flow>& pull = flows_[1];
     if (far_.mesh_id.empty() || !notes_.may_note(moment)) return;
     LinkMemory news;
     if (pull && definition_.from_end && !known.mesh_id.empty() && !known.pull_starts) news.pull_starts = pull->starts();
-    const auto may_be_rival = [this](const auto& other) { return may_be_rivals(definition_, other->definition_); };
-    if (known.far_id != far_.mesh_id && std::ranges::any_of(all, may_be_rival)) news.far_id = far_.mesh_id;
+    if (known.far_id != far_.mesh_id && remote_kind_of(definition_) != RemoteKind::mqtt) news.far_id = far_.mesh_id;
     if (news != LinkMemory{}) notes_.note(std::move(news));
 }
 

@@ -49,7 +49,7 @@ void TopicCopy::give_way_to(std::uint64_t now_ms, const CursorRival* rival) {
     rival_stall_ = {"cursor_shared",
                     "link '" + rival->link->name + "' copies '" + pair_->source +
                         "' to the same place under another address, and each link would skip records of the other; "
-                        "give one link all key filters, or use --as",
+                        "give this link another target with --as",
                     now_ms};
 }
 

@@ -43,6 +43,9 @@ def test_a_second_route_brings_the_keys_that_a_filter_has_passed(new_node, site,
 def test_two_filters_cannot_share_a_cursor_under_two_addresses(site, hub):
     produce(site, *keyed("heat/1", "alarm/1"))
     create_link(site, "alarms", hub, "--push", "t", "--key", "alarm/#")
+    wait_caught_up(site, "alarms")
+    Sedge(site).run("link", "pause", "alarms")
+    site.restart()
     with_other_address = UplinkProxy(hub.address)
     try:
         create_link(site, "heat", hub, "--push", "t", "--key", "heat/#", via=with_other_address.address)
