@@ -65,6 +65,17 @@ def test_from_end_goes_by_offsets_whatever_the_timestamps_say(site, hub):
     assert values_of(hub, "t") == [b"after"]
 
 
+def test_from_end_skips_nothing_that_follows_a_restore(new_node, site, hub, tmp_path):
+    create_link(site, "up", hub, "--push", "t", "--from", "end")
+    expect(hub, "t", write(site, "t", [b"1"]))
+    Sedge(site).run("backup", tmp_path / "backup")
+    successor = new_node("successor").start()
+    Sedge(successor).run("restore", tmp_path / "backup")
+    write(successor, "t", [b"2"])
+    create_link(successor, "up", hub, "--push", "t", "--from", "end")
+    expect(hub, "t", [b"1", b"2"])
+
+
 def test_an_idle_push_refills_a_deleted_target(site, hub):
     sent = write(site, "t", numbered(0, 5))
     create_link(site, "up", hub, "--push", "t", "--keep-alive", "10m")

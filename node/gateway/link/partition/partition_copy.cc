@@ -179,7 +179,8 @@ void PartitionCopy::locate_without_cursor(std::uint64_t now_ms) {
     const LinkDefinition& link = route_.link;
     const EpochEnd noted = noted_start(route_, name().tag());
     const bool had_records = route_.starts() ? noted.end != Offset{} : index_.value < pair_->older_partitions;
-    const bool has_start = link.from_ms != 0 || (link.from_end && had_records);
+    const bool is_continued = history_.inherited_end(pair_->source_ancestors, index_).has_value();
+    const bool has_start = link.from_ms != 0 || (link.from_end && had_records && !is_continued);
     if (has_start && !start_floor_ && route_.starts()) {
         search_.emplace(std::vector{noted}, HistorySearch::Knowledge::last_epoch);
         searched_epoch_ = leader_epoch_;
