@@ -115,3 +115,11 @@ def test_one_link_does_not_pull_what_another_has_pushed(new_uplink):
     up.link("--push", "t", name="up")
     assert received_through(reader, sent[-1]) == sent
     up.expect_pulled(publish_records(up.broker, counted(3, 4)))
+
+
+def test_a_hang_up_during_its_write_doubles_no_dead_letter(new_uplink):
+    up = new_uplink("max_packet_size 1000")
+    large = [("plant/image", str(number) * 2_000) for number in range(3)]
+    write_records(up.site, "t", large)
+    up.link("--push", "t", "--dead-letter", "refused", "--mqtt-version", "3.1.1")
+    assert stored_through(up.site, large[-1], "refused") == large

@@ -47,13 +47,27 @@ std::vector<DeadLetters::Bundle> DeadLetters::bundles_of(const FarPiece& piece) 
     return bundles;
 }
 
-void DeadLetters::write(const FarPiece& piece, Done done) {
-    if (piece.refused.empty()) return done({});
-    send(std::make_shared<Job>(Job{bundles_of(piece), std::move(done)}));
+void DeadLetters::write(const std::shared_ptr<const FarPiece>& piece, Done done) {
+    if (piece->refused.empty()) return done({});
+    if (!running_.empty() && !running_.front()->done) return void(waiting_.emplace_back(piece, std::move(done)));
+    const auto job = std::make_shared<Job>(Job{bundles_of(*piece), std::move(done)});
+    running_.push_back(job);
+    send(job);
+}
+
+void DeadLetters::cancel_all() {
+    for (const auto& job : running_) job->done = nullptr;
+    waiting_.clear();
+}
+
+void DeadLetters::finish(const std::shared_ptr<Job>& job, const Status& status) {
+    std::erase(running_, job);
+    if (job->done) return job->done(status);
+    for (auto& [piece, done] : std::exchange(waiting_, {})) write(piece, std::move(done));
 }
 
 void DeadLetters::send(const std::shared_ptr<Job>& job) {
-    if (job->next == job->bundles.size()) return job->done({});
+    if (job->next == job->bundles.size()) return finish(job, {});
     ProduceRequest request;
     request.topic = context_.link.remote.dead_letter;
     request.partition = PartitionIndex{};
@@ -69,8 +83,8 @@ void DeadLetters::on_reply(const std::shared_ptr<Job>& job, const Reply& reply) 
         return calls_.start(request, [this, job](const Reply& /*created*/) { send(job); });
     }
     if (!status.ok())
-        return job->done(
-            {status.code, "it refuses a record, and so does the dead-letter topic '" + topic + "': " + status.message});
+        return finish(job, {status.code, "it refuses a record, and so does the dead-letter topic '" + topic +
+                                             "': " + status.message});
     for (const RecordPlace& each : job->bundles[job->next].places) refusals_.on_lettered(each);
     count_ += job->bundles[job->next++].places.size();
     send(job);

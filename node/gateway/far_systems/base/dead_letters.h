@@ -20,9 +20,9 @@ class DeadLetters {
         : context_(context), refusals_(refusals), calls_(context.local) {}
 
     // Calls `done` once the topic has all of `piece.refused`, perhaps at once.
-    void write(const FarPiece& piece, Done done);
-    // No `done` is called any more.
-    void cancel_all() { calls_.cancel_all(); }
+    void write(const std::shared_ptr<const FarPiece>& piece, Done done);
+    // No `done` is called any more. A write that has begun ends before the next, so no letter is stored twice.
+    void cancel_all();
     std::uint64_t count() const { return count_; }
 
   private:
@@ -38,6 +38,7 @@ class DeadLetters {
     };
 
     std::vector<Bundle> bundles_of(const FarPiece& piece) const;
+    void finish(const std::shared_ptr<Job>& job, const Status& status);
     void send(const std::shared_ptr<Job>& job);
     void on_reply(const std::shared_ptr<Job>& job, const Reply& reply);
 
@@ -45,6 +46,8 @@ class DeadLetters {
     Refusals& refusals_;
     CallSet calls_;
     std::uint64_t count_ = 0;
+    std::vector<std::shared_ptr<Job>> running_;
+    std::vector<std::pair<std::shared_ptr<const FarPiece>, Done>> waiting_;
 };
 
 }  // namespace sedge::gateway::link

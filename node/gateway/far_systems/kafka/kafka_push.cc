@@ -226,7 +226,7 @@ void KafkaPush::send_round() {
             on_refused(shipment, far_status(error, topic_subject(shipment.parcel->piece->target)), faulty);
         });
     for (const PieceQueue::Piece& each : pieces)
-        memory_.letters.write(*each, step(&KafkaPush::commit_round, each->target));
+        memory_.letters.write(each, step(&KafkaPush::commit_round, each->target));
     begun({});
 }
 

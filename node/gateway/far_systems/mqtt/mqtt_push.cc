@@ -194,7 +194,7 @@ void MqttPush::complete_pieces() {
         sent_.pop_front();
         if (piece->has_failed) continue;
         is_lettering_ = true;
-        memory_.letters.write(*piece, [this, piece](const Status& status) {
+        memory_.letters.write(piece, [this, piece](const Status& status) {
             is_lettering_ = false;
             if (!piece->has_failed) status.ok() ? queue_.complete(piece) : queue_.fail(piece->source, status);
         });
