@@ -233,7 +233,8 @@ Status MqttPush::blame(const Message& message, const std::string& cause) {
     const bool may_be_too_large = memory_.largest_accepted_bytes > 0 && message.bytes > memory_.largest_accepted_bytes;
     if (!may_be_too_large && memory_.blamed.size() == kMostBlamedInARow) {
         return {kTakesNoRecord, "the broker hangs up at every message (" + cause +
-                                    "); check what it permits this client, and whether it needs a --remote-profile"};
+                                    "); check what it permits this client, whether it takes " +
+                                    std::to_string(message.bytes) + " bytes, and whether it needs a --remote-profile"};
     }
     if (!may_be_too_large) memory_.blamed.insert(message.piece->place_of(message.offset));
     return {ErrorCode::invalid_record, "the broker hangs up at its message of " + std::to_string(message.bytes) +
