@@ -232,17 +232,33 @@ void TopicCopy::adopt_target(std::uint32_t target_partitions) {
 void TopicCopy::pass_on_growth() {
     pairing_trouble_.on_success();
     if (!pair_->is_source_compacted || route_.receiver.side == Side::system || route_.receiver.is_release_0_2) return;
+    searched_partitions_ = std::max(searched_partitions_, pair_->source_partitions);
+    if (searched_partitions_ < pair_->target_partitions && !has_lost_growth_) return look_for_lost_growth();
     std::string counts = std::to_string(partitions_.size());
     for (const auto& [key, value] : config_) {
         if (key == kGrownFrom) counts = merge_grown_from(value, counts, pair_->target_partitions);
     }
     counts = merge_grown_from(counts, target_grown_from_, pair_->target_partitions);
+    if (has_lost_growth_) counts = kUnknownGrowth;
     if (counts == kNeverGrown || counts == target_grown_from_ || counts == refused_grown_from_) return;
     // No key may arrive before, since the target would take it for a stray one.
     pairing_.start(AlterTopicRequest{pair_->target, {{kGrownFrom, counts}}},
                    [this, counts, partitions = std::exchange(pair_->target_partitions, 0)](const Reply& reply) {
                        pair_->target_partitions = partitions;
                        if (reply.status().code == ErrorCode::not_authorized) refused_grown_from_ = counts;
+                   });
+}
+
+// With a disk from before a growth, keys return to their former partitions, where they would count as older.
+void TopicCopy::look_for_lost_growth() {
+    const PartitionIndex index{searched_partitions_};
+    pairing_.start(OriginCursorsRequest{pair_->target, index, route_.source.mesh_id, pair_->source},
+                   [this, partitions = std::exchange(pair_->target_partitions, 0)](const Reply& reply) {
+                       pair_->target_partitions = partitions;
+                       if (reply.error() != nullptr) return on_topic_reply(reply);
+                       has_lost_growth_ = !std::get<OriginCursorsResponse>(reply.body).origins.empty();
+                       ++searched_partitions_;
+                       pass_on_growth();
                    });
 }
 

@@ -62,6 +62,7 @@ class TopicCopy {
     void find_earlier_copy(std::uint32_t partition, std::uint32_t target_partitions);
     void adopt_target(std::uint32_t target_partitions);
     void pass_on_growth();
+    void look_for_lost_growth();
     void on_topic_reply(const Reply& reply);
 
     const LinkRoute& route_;
@@ -74,6 +75,8 @@ class TopicCopy {
 
     std::string target_grown_from_, refused_grown_from_;
     bool does_target_fit_ = false;
+    std::uint32_t searched_partitions_ = 0;  // of the target, for cursors of partitions that the source lacks
+    bool has_lost_growth_ = false;
     RequestChannel::Call look_, pairing_;
     Trouble look_trouble_, pairing_trouble_;
     std::optional<LinkStall> rival_stall_;

@@ -147,3 +147,23 @@ def test_a_link_starts_at_the_end_if_asked(new_node):
     assert values_of(site, "commands") == later
     refused = Sedge(site).run("link", "create", "x", "--remote", hub.address, "--push", "t", "--from", "soon", ok=False)
     assert b"--from" in refused.stderr
+
+
+def test_a_value_from_a_disk_before_a_growth_is_the_last(new_node, tmp_path):
+    def put(value):
+        Sedge(site).run("kv", "put", "t", "a", value)
+        wait_until(lambda: Sedge(hub).run("kv", "get", "t", "a", ok=False).stdout.decode().strip() == value, value)
+
+    hub, site = new_node(name="hub").start(), new_node(name="site").start()
+    Sedge(site).run("topic", "create", "t", "-c", "cleanup=compact")
+    create_link(site, "up", hub, "--push", "t")
+    put("first")
+    site.stop()
+    shutil.copytree(site.data, tmp_path / "older")
+    Sedge(site.start()).run("topic", "alter", "t", "partitions=3")
+    put("grown")
+    site.stop()
+    shutil.rmtree(site.data)
+    shutil.copytree(tmp_path / "older", site.data)
+    site.start()
+    put("last")
