@@ -19,7 +19,10 @@ constexpr std::uint32_t kDroppedFilterElements = 2;
 // Each link may gain all but one of its copies later, and a rate, a priority and a pause.
 constexpr std::size_t kLinkGrowthBytes =
     (StoredLink::kMaxSecrets - 1) * (SealedSecret::kMaxBytes + sizeof(CurveKey) + 8) + 40;
-static_assert(LinkRegister::kMaxBytes + limits::kMaxLinks * kLinkGrowthBytes + 1024 < register_limits::kMaxValueBytes);
+// So much of the links' memories takes nothing from what their owner may define.
+constexpr std::size_t kFreeMemoryBytes = 3'500;
+static_assert(LinkRegister::kMaxBytes + kFreeMemoryBytes + limits::kMaxLinks * kLinkGrowthBytes + 1024 <
+              register_limits::kMaxValueBytes);
 
 std::string_view stored_name(const StoredLink& link) { return link.definition.name; }
 
@@ -119,7 +122,11 @@ void LinkRegister::erase(std::string_view name) {
 }
 
 bool LinkRegister::make_fit() {
-    while (dropped.size() > kMaxDroppedFilters || encode_link_register(*this).size() > kMaxBytes) {
+    LinkRegister bare = *this;
+    for (StoredLink& each : bare.links) each.definition.memory = {};
+    const std::size_t most =
+        kMaxBytes + std::min(encode_link_register(*this).size() - encode_link_register(bare).size(), kFreeMemoryBytes);
+    while (dropped.size() > kMaxDroppedFilters || encode_link_register(*this).size() > most) {
         if (dropped.empty()) return false;
         dropped.erase(dropped.begin());
     }
