@@ -160,6 +160,7 @@ void MqttPush::on_puback(const mqtt::Puback& puback) {
     if (puback.id > kPublishIds || index >= in_flight_.size()) return;
     Message& message = in_flight_[static_cast<std::size_t>(index)];
     message.is_acknowledged = true;
+    memory_.hang_ups.erase(message.piece->place_of(message.offset));
     message.is_accepted = !is_failure(puback.reason);
     if (message.is_accepted) {
         memory_.blamed.clear();
@@ -216,16 +217,17 @@ void MqttPush::on_hang_up(const std::string& cause) {
     if (in_flight_.empty()) return;
     const Message& oldest = in_flight_.front();
     const RecordPlace place = oldest.piece->place_of(oldest.offset);
-    if (std::exchange(memory_.oldest_at_hang_up, place) != place) memory_.hang_ups = 0;
-    if (++memory_.hang_ups < kHangUpsUntilAlone) return;
-    is_testing_ = memory_.hang_ups <= kHangUpsUntilRefused;
+    // Those of dead letters and deleted records would stay for ever.
+    if (memory_.hang_ups.size() > limits::kMaxLinkPartitions) memory_.hang_ups.clear();
+    const std::uint32_t hang_ups = ++memory_.hang_ups[place];
+    if (hang_ups < kHangUpsUntilAlone) return;
+    is_testing_ = hang_ups <= kHangUpsUntilRefused;
     // Each source's last message in flight comes last, so it ends that source's suspects.
     std::map<std::uint64_t, RecordPlace> firsts;
     for (const Message& each : in_flight_)
         memory_.refusals.suspect(
             firsts.try_emplace(each.piece->source, each.piece->place_of(each.offset)).first->second, each.offset);
-    if (oldest.is_alone && memory_.hang_ups >= kHangUpsUntilRefused)
-        memory_.refusals.add(now_ms_, place, blame(oldest, cause));
+    if (oldest.is_alone && hang_ups >= kHangUpsUntilRefused) memory_.refusals.add(now_ms_, place, blame(oldest, cause));
 }
 
 // A broker that takes nothing must not turn the whole backlog into dead letters.

@@ -24,9 +24,8 @@ struct MqttPushMemory : PushMemory {
     // By source, the last message that has its PUBACK, like all before it. A piece that comes again skips these, so a
     // line that never lasts for a whole piece still moves.
     std::map<std::uint64_t, RecordPlace> acknowledged;
-    RecordPlace oldest_at_hang_up;
-    std::uint32_t hang_ups = 0;    // in a row, with that oldest message
-    std::set<RecordPlace> blamed;  // for hang-ups, since the broker last accepted a message
+    std::map<RecordPlace, std::uint32_t> hang_ups;  // by the oldest message in flight, until that gets a PUBACK
+    std::set<RecordPlace> blamed;                   // for hang-ups, since the broker last accepted a message
     std::size_t largest_accepted_bytes = 0;
     RetainedQuota retained;
 };
