@@ -13,6 +13,9 @@
 
 namespace sedge::gateway::link {
 
+// The append time of a hole that stands for Kafka's markers, aborted records or echoes, and not for compacted offsets.
+inline constexpr std::uint64_t kWithheldTimeMs = 1;
+
 // The referents outlive the FarSystem.
 struct FarContext {
     const LinkDefinition& link;

@@ -170,6 +170,7 @@ void TopicCopy::on_target(const TopicInfo& target) {
     // Another system finds a place for each partition.
     const auto count = route_.receiver.side == Side::system ? pair_->source_partitions
                                                             : static_cast<std::uint32_t>(target.partitions.size());
+    pair_->is_target_compacted = listed_setting(target, "cleanup").find("compact") != std::string_view::npos;
     if (std::exchange(pair_->target_id, target.id) != target.id) {
         does_target_fit_ = false;
         pair_->target_partitions = 0;

@@ -28,6 +28,7 @@ struct TopicPair {
     std::uint64_t descriptions_asked = 0, description_wanted = 0, description_known = 0;
     SourceGrowth growth{};
     TopicId target_id{};
+    bool is_target_compacted = false;
     std::uint64_t target_doubts = 0;  // each makes the idle copies read their cursors
     bool has_rival = false;           // see cursor_rivals.h
 };

@@ -7,6 +7,7 @@
 
 #include "node/gateway/far_systems/kafka/kafka_parcel.h"
 #include "node/gateway/kafka/codec/batches.h"
+#include "node/gateway/link/far_system.h"
 #include "schema/util/utf8.h"
 
 namespace sedge::gateway::link {
@@ -98,9 +99,14 @@ Result<Buffer> native_batches_of(const kafka::KafkaFields& partition, Offset fro
             if ((next = next + offsets) < header.base_offset) break;
         }
         const bool has_records = !fetched.is_control && !is_aborted && header.records != 0;
-        const Result<Buffer> batch = has_records ? without_echoes(fetched, own_mesh, examined_bytes) : Buffer();
+        Result<Buffer> batch = has_records ? without_echoes(fetched, own_mesh, examined_bytes) : Buffer();
         if (!batch.ok()) return failure(batch.status());
-        append_bytes(out, batch->empty() ? make_hole(header.base_offset, header.count, header.epoch) : *batch);
+        if (batch->empty()) {
+            *batch = make_hole(header.base_offset, header.count, header.epoch);
+            if (header.records == header.count || fetched.is_control || is_aborted)
+                stamp_batch(*batch, header.base_offset, kWithheldTimeMs, header.epoch);
+        }
+        append_bytes(out, *batch);
         next = header.end_offset();
     }
     return out;

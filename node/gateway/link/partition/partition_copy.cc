@@ -156,12 +156,14 @@ void PartitionCopy::locate(std::uint64_t now_ms) {
     };
     if (route_.source.side != Side::system) return search();
     stage_ = Stage::audit;
-    source_audit_.start(known.back().epoch, [this, search](std::uint64_t later_ms, const auto& fork, Side side) {
-        if (fork.ok()) return *fork && begin_generation(later_ms, **fork) ? void() : search();
-        pair_->is_source_in_doubt |= fork.status().code == ErrorCode::unknown_topic;
-        reading_.on_error(later_ms, side, fork.status());
-        lose_position();
-    });
+    const bool has_all = route_.link.keys.empty() && !pair_->is_target_compacted && !history_.has_relayed();
+    source_audit_.start(known.back().epoch, has_all,
+                        [this, search](std::uint64_t later_ms, const auto& fork, Side side) {
+                            if (fork.ok()) return *fork && begin_generation(later_ms, **fork) ? void() : search();
+                            pair_->is_source_in_doubt |= fork.status().code == ErrorCode::unknown_topic;
+                            reading_.on_error(later_ms, side, fork.status());
+                            lose_position();
+                        });
 }
 
 bool PartitionCopy::begin_generation(std::uint64_t now_ms, const ReadPosition& fork) {

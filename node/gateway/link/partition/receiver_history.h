@@ -30,6 +30,7 @@ class ReceiverHistory {
     // By rising epoch, each with the furthest end that any cursor has.
     std::vector<EpochEnd> epochs_of(std::uint64_t source) const;
     bool is_whole(std::uint64_t source) const;
+    bool has_relayed() const { return !response_.relayed.empty(); }
     bool has_cursor_of(const SourceName& source) const;
     // The earliest part of these records that the receiver has. `continues`: the link reads their own partition, so it
     // also

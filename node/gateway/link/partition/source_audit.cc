@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/gateway/link/far_system.h"
 #include "node/gateway/session/fetching.h"
 #include "schema/batch/batch_assembly.h"
 #include "schema/batch/batch_cursor.h"
@@ -13,9 +14,17 @@ namespace {
 
 constexpr unsigned kGenerationShift = 24;
 constexpr std::uint32_t kOwnEpochMask = (1U << kGenerationShift) - 1, kLastGeneration = UINT32_MAX >> kGenerationShift;
-constexpr std::uint32_t kAuditFetchBytes = 64U << 10U;
+constexpr std::uint32_t kAuditFetchBytes = 64U << 10U, kMaxPassedFetches = 32;
 // The search for the newest copy gives up behind so much of other writers' records.
 constexpr std::uint64_t kMaxAuditScanBytes = 16U << 20U;
+
+FetchManyRequest one_batch_at(std::string_view topic, PartitionIndex partition, Offset offset) {
+    FetchManyRequest request;
+    request.max_bytes = 1;
+    request.max_wait_ms = 0;
+    request.partitions.push_back({topic, partition, offset, 1});
+    return request;
+}
 
 std::uint32_t checksum_of_copy(const RecordView& record) {
     return crc32c(record.value.value_or(ByteView()),
@@ -47,18 +56,25 @@ void SourceAudit::stamp_generation(Buffer& batches) const {
 
 // --- The search ---
 
-void SourceAudit::start(Epoch newest, Done done) {
+void SourceAudit::start(Epoch newest, bool has_all, Done done) {
     done_ = std::move(done);
     generation_ = newest.value >> kGenerationShift;
     has_parted_ = false;
     scanned_bytes_ = 0;
     confirmed_.reset();
+    passed_ = {};
+    passed_fetches_ = 0;
     target_.start(OriginCursorsRequest{pair_.target, partition_, route_.source.mesh_id, pair_.source},
-                  [this](const Reply& reply) {
+                  [this, has_all](const Reply& reply) {
                       if (reply.error() != nullptr) return finish(reply.now_ms, reply.status());
                       Offset last;
-                      for (const OriginInfo& each : std::get<OriginCursorsResponse>(reply.body).origins)
-                          last = std::max(last, each.batch_offset);
+                      for (const OriginInfo& each : std::get<OriginCursorsResponse>(reply.body).origins) {
+                          if (each.batch_offset < last) continue;
+                          last = each.batch_offset;
+                          const bool is_of_source =
+                              source_tag(each.topic_id, each.partition) == source_tag(pair_.source_id, partition_);
+                          passed_ = has_all && is_of_source ? each.cursor.next : Offset{};
+                      }
                       target_.start(probe_of(pair_.target, partition_, last), [this, last](const Reply& probed) {
                           const auto header =
                               read_batch_header(probed.frames.empty() ? ByteView() : probed.frames.front().view());
@@ -84,14 +100,34 @@ void SourceAudit::test_last_copy(std::uint64_t now_ms, Offset end, std::uint64_t
          [this, from, offsets, fork_at](std::uint64_t later_ms, const std::optional<Copy>& found) {
              if (!found) return test_last_copy(later_ms, from, 4 * offsets);
              if (!has_parted_ && found->generation != generation_) return finish(later_ms, fork_at({}));
-             compare(*found, found->origin,
-                     [this, copy = *found, fork_at](std::uint64_t last_ms, std::optional<Epoch> epoch) {
-                         if (epoch)
-                             return finish(last_ms, fork_at(confirmed_.emplace(ReadPosition{copy.origin + 1, *epoch})));
-                         has_parted_ = true;
-                         bisect(last_ms, {}, copy.at, copy.generation);
-                     });
+             compare(*found, found->origin, [this, copy = *found](std::uint64_t last_ms, std::optional<Epoch> epoch) {
+                 if (epoch) {
+                     confirmed_ = {copy.origin + 1, *epoch};
+                     return has_parted_ ? finish(last_ms, confirmed_) : test_passed(last_ms, copy.origin + 1);
+                 }
+                 has_parted_ = true;
+                 bisect(last_ms, {}, copy.at, copy.generation);
+             });
          });
+}
+
+void SourceAudit::test_passed(std::uint64_t now_ms, Offset from) {
+    if (from >= passed_ || ++passed_fetches_ > kMaxPassedFetches) return finish(now_ms, std::optional<ReadPosition>());
+    source_.start(one_batch_at(pair_.source, partition_, from), [this, from](const Reply& reply) {
+        if (reply.error() != nullptr) return finish(reply.now_ms, reply.status(), Side::system);
+        const FetchedPart& part = std::get<FetchManyResponse>(reply.body).partitions.at(0);
+        if (part.error == ErrorCode::offset_out_of_range) return test_passed(reply.now_ms, passed_);
+        if (part.error != ErrorCode::ok) return finish(reply.now_ms, Status{part.error, part.message}, Side::system);
+        Offset next = from;
+        for (BatchCursor cursor(reply.frames); cursor.next(); next = cursor.header().end_offset()) {
+            (void)for_each_record(cursor.bytes(), [&](Offset offset, const RecordView& /*record*/) {
+                has_parted_ = has_parted_ || (from <= offset && offset < passed_);
+                return true;
+            });
+        }
+        // A new generation repeats nothing from here on, so a log that ends too early needs no further proof.
+        has_parted_ || next <= from ? finish(reply.now_ms, confirmed_) : test_passed(reply.now_ms, next);
+    });
 }
 
 // The generation's copies below `low` have their originals, and those from `high` on do not.
@@ -146,11 +182,7 @@ void SourceAudit::scan(std::uint64_t now_ms, Offset from, Offset end, bool wants
 }
 
 void SourceAudit::compare(const Copy& copy, Offset probe, const OnOriginal& then) {
-    FetchManyRequest request;
-    request.max_bytes = 1;
-    request.max_wait_ms = 0;
-    request.partitions.push_back({pair_.source, partition_, probe, 1});
-    source_.start(request, [this, copy, probe, then](const Reply& reply) {
+    source_.start(one_batch_at(pair_.source, partition_, probe), [this, copy, probe, then](const Reply& reply) {
         if (reply.error() != nullptr) return finish(reply.now_ms, reply.status(), Side::system);
         const FetchedPart& part = std::get<FetchManyResponse>(reply.body).partitions.at(0);
         // What has expired there need not be copied again.
@@ -167,7 +199,7 @@ void SourceAudit::compare(const Copy& copy, Offset probe, const OnOriginal& then
         BatchCursor cursor(reply.frames);
         if (!cursor.next()) return compare(copy, probe + 1, then);
         // Compaction may have emptied the offset. That is no sign of a fork, and no proof against one.
-        bool is_same = !has_parted_;
+        bool is_same = !has_parted_ && cursor.header().append_time_ms != kWithheldTimeMs;
         (void)for_each_record(cursor.bytes(), [&](Offset offset, const RecordView& record) {
             if (offset == probe) is_same = checksum_of_copy(record) == copy.checksum;
             return offset < probe;

@@ -29,7 +29,8 @@ class SourceAudit {
           source_(route.source.channel) {}
 
     // `newest`: the highest epoch of the receiver's cursors.
-    void start(Epoch newest, Done done);
+    // `has_all`: the target has each record that they have passed.
+    void start(Epoch newest, bool has_all, Done done);
     void cancel();
     // Behind the newest copy, if the last audit has found its original.
     const std::optional<ReadPosition>& confirmed() const { return confirmed_; }
@@ -51,6 +52,8 @@ class SourceAudit {
     using OnOriginal = std::function<void(std::uint64_t now_ms, std::optional<Epoch>)>;
 
     void test_last_copy(std::uint64_t now_ms, Offset end, std::uint64_t offsets);
+    // The offsets between the newest copy and the cursor held no records, and must still hold none.
+    void test_passed(std::uint64_t now_ms, Offset from);
     void bisect(std::uint64_t now_ms, Offset low, Offset high, std::uint32_t generation);
     // Finds the last copy in the range, or without `wants_last` the first.
     void scan(std::uint64_t now_ms, Offset from, Offset end, bool wants_last, const std::optional<Copy>& found,
@@ -64,7 +67,8 @@ class SourceAudit {
     RequestChannel::Call target_, source_;
     Done done_;
     std::optional<ReadPosition> confirmed_;
-    std::uint32_t generation_ = 0;
+    std::uint32_t generation_ = 0, passed_fetches_ = 0;
+    Offset passed_;  // 0 if the offsets behind the newest copy prove nothing
     bool has_parted_ = false;
     std::uint64_t scanned_bytes_ = 0;
 };
