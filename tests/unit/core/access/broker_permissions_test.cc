@@ -28,11 +28,26 @@ ProduceRequest one_record(std::string_view topic, Acks acks = Acks::all) {
     return {topic, PartitionIndex{0}, acks, false, {}, as_bytes("v"), {}, {}};
 }
 
+std::vector<PermissionRow> user_rows() {
+    using enum ErrorCode;
+    return {
+        {AddUserRequest{"new"}, "a"},
+        {AlterUserRequest{.user = "new", .quota = {.connections = 1}}, "a"},
+        {AddPermissionRequest{"new", Operation::read, ResourceKind::topic, "x"}, "a"},
+        {RemovePermissionRequest{"new", Operation::read, ResourceKind::topic, "x"}, "a"},
+        {RemoveUserRequest{"nobody"}, "a", unknown_user},
+        {RevokeUserRequest{"nobody"}, "a", unknown_user},
+        {ListRevocationsRequest{}, "a"},
+        {ListUsersRequest{}, "a0rwmoghkcCMtu"},
+        {ListUsersRequest{"r"}, "ar"},
+    };
+}
+
 // Some requests fail behind the check on purpose, so that they leave the mesh as it is for the next principal.
 std::vector<PermissionRow> permission_rows() {
     using enum ErrorCode;
     using At = ListOffsetsRequest::At;
-    return {
+    std::vector<PermissionRow> rows{
         {HelloRequest{}, kValidPrincipals},
         {MetadataRequest{}, kValidPrincipals},
         {ClusterInfoRequest{}, kValidPrincipals},
@@ -120,18 +135,10 @@ std::vector<PermissionRow> permission_rows() {
         {DescribeTopicRequest{kGroupsTopic}, "ap"},
         {one_record(kGroupsTopic), "ap", invalid_topic_name, true},
         {AlterTopicRequest{kGroupsTopic, {}}, "ap", invalid_topic_name},
-        // Users.
-        {AddUserRequest{"new"}, "a"},
-        {AlterUserRequest{.user = "new", .quota = {.connections = 1}}, "a"},
-        {AddPermissionRequest{"new", Operation::read, ResourceKind::topic, "x"}, "a"},
-        {RemovePermissionRequest{"new", Operation::read, ResourceKind::topic, "x"}, "a"},
-        {RemoveUserRequest{"nobody"}, "a", unknown_user},
-        {RevokeUserRequest{"nobody"}, "a", unknown_user},
-        {ListRevocationsRequest{}, "a"},
-        {ListUsersRequest{}, "a0rwmoghkcCMtu"},
-        {ListUsersRequest{"r"}, "ar"},
-        {DeleteTopicRequest{kGroupsTopic}, ""},  // it would succeed for "ap"; see the end of the test
     };
+    std::ranges::copy(user_rows(), std::back_inserter(rows));
+    rows.push_back({DeleteTopicRequest{kGroupsTopic}, ""});  // it would succeed for "ap"; see the end of the test
+    return rows;
 }
 
 Permission topic_permission(Operation operation, std::string pattern) {
