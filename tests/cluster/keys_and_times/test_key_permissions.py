@@ -184,13 +184,11 @@ def test_a_removed_permission_ends_a_waiting_read(site):
     api = Api(site.door, f"watcher:{PASSWORD}")
     permission = ["watcher", "read", "--topic", "mqtt", "--key", "alarms/#"]
     site.admin.run("acl", "allow", *permission)
-    api.send("GET", "/topics/mqtt/records?offset=latest&wait=60s")
+    api.send("GET", "/topics/mqtt/records?offset=latest")
+    api.send("GET", f"/topics/mqtt/records?offset={api.receive()[1]['next']}&wait=60s")
     site.admin.run("acl", "remove", *permission)
     site.admin.run("kv", "put", "mqtt", "alarms/fire", "secret")
-    wait_until(
-        lambda: site.admin.run("kv", "put", "mqtt", "dev/watcher/t", "x") and api.connection.sock.recv(1, 2),
-        "a response",
-    )
+    site.admin.run("kv", "put", "mqtt", "dev/watcher/t", "x")
     assert {each["key"] for each in api.receive()[1]["records"]} == {"dev/watcher/t"}
 
 
