@@ -17,8 +17,11 @@ struct StampedFence {
     std::uint64_t term = kAnyTerm;
     std::uint64_t valid_to = 0;  // nothing below this position outdates the batch
     std::uint64_t needs = 0;     // the floor rises to this position
+    // The other writers cannot know that their decisions outdate this batch, so they have raised no floor for it. The
+    // floor rises as far as any of them has read.
+    bool is_unannounced = false;
 
-    bool is_set() const { return term != kAnyTerm || needs != 0; }
+    bool is_set() const { return term != kAnyTerm || valid_to != 0 || needs != 0; }
     bool operator==(const StampedFence&) const = default;
 };
 
@@ -37,7 +40,8 @@ struct RequestStamp {
     bool manages = false;    // the group, or the topic
     std::uint64_t view = 0;  // a hash of the user's limits on the keys that it reads; 0: it has none
     StampedFence fence{};
-    // Of describe_topic and list_mqtt_rules: the response reflects every change that the mesh has made before.
+    // Of describe_topic and list_mqtt_rules: the response reflects every change that the mesh has made before. Of
+    // list_users for one user: so does the error unknown_user.
     bool asks_voters = false;
 
     bool is_ordered() const { return connection != 0; }

@@ -6,6 +6,7 @@
 // that name it. A writer that hears of a new term first reads its log to the end, which lies beyond every lost floor.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 
 #include "schema/ids.h"
@@ -43,7 +44,8 @@ class WriteFence {
     // The floor rises also for a batch that is refused, so that the refusal holds for its earlier attempts too.
     Verdict check(const StampedFence& batch, Offset end) {
         if (batch.term != StampedFence::kAnyTerm && batch.term != term_) return Verdict::other_term;
-        raise(batch.needs, end);
+        newest_ = std::max(newest_, batch.valid_to);
+        raise(batch.is_unannounced ? std::max(batch.needs, newest_) : batch.needs, end);
         const bool is_outdated = batch.term != StampedFence::kAnyTerm && batch.valid_to < floor_;
         return is_outdated ? Verdict::below_floor : Verdict::admitted;
     }
@@ -52,6 +54,7 @@ class WriteFence {
     const Leadership leadership_;
     const std::uint64_t term_;
     std::uint64_t floor_ = 0;
+    std::uint64_t newest_ = 0;  // the highest position that a writer has read to
     Offset end_at_floor_;
 };
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <span>
 
 #include "node/core/base/log_entries.h"
 #include "node/core/base/peer_codec_parts.h"
@@ -10,7 +11,7 @@ namespace sedge::node {
 namespace {
 
 constexpr std::uint32_t kForwardHeaderFields = 8;  // so it is longer than a bare ticket
-constexpr std::uint32_t kFieldsWithUser = 10, kFieldsWithView = 11, kFieldsWithFence = 14;
+constexpr std::uint32_t kFieldsWithUser = 10, kFieldsWithView = 11, kFieldsWithFence = 15;
 constexpr std::uint32_t kClockReadingFields = 2;
 // No clock runs for so long, and sums of such times cannot overflow.
 constexpr std::uint64_t kLatestPeerTimeMs = std::uint64_t{1} << 56U;
@@ -45,7 +46,8 @@ Buffer encode_forward_header(const ForwardHeader& header) {
                          stamp.sent_after_ms, stamp.client, stamp.raises_epoch ? 1U : 0U});
     if (fields >= kFieldsWithUser) write_uints(writer, {stamp.user, stamp.manages ? 1U : 0U});
     if (fields >= kFieldsWithView) writer.uint(stamp.view);
-    if (fields >= kFieldsWithFence) write_uints(writer, {stamp.fence.term, stamp.fence.valid_to, stamp.fence.needs});
+    if (const StampedFence& fence = stamp.fence; fields >= kFieldsWithFence)
+        write_uints(writer, {fence.term, fence.valid_to, fence.needs, fence.is_unannounced ? 1U : 0U});
     return out;
 }
 
@@ -63,7 +65,8 @@ std::optional<ForwardHeader> decode_forward_header(ByteView bytes) {
     if (const auto with_view = read_leading_numbers<kFieldsWithView>(bytes); with_view && stamp.user != 0)
         stamp.view = with_view->back();
     if (const auto all = read_leading_numbers<kFieldsWithFence>(bytes)) {
-        const StampedFence fence{(*all)[kFieldsWithView], (*all)[kFieldsWithView + 1], all->back()};
+        const auto own = std::span(*all).subspan<kFieldsWithView>();
+        const StampedFence fence{own[0], own[1], own[2], own[3] != 0};
         if (fence.is_set()) stamp.fence = fence;
     }
     return ForwardHeader{ticket, PeerTime{nonce, deadline_ms}, stamp};

@@ -262,6 +262,10 @@ void EngineHost::submit(gateway::EncodedRequest request) {
     if (is_delayed)
         delays_us_[std::get<Request>(decode_request(request.header)).correlation_id] +=
             around_.time.random.below(around_.batch_delay_us);
+    const std::uint64_t hold_us =
+        around_.request_delay_us
+            ? around_.request_delay_us(node_, std::get<Request>(decode_request(request.header)).body)
+            : 0;
     auto send = [alive = weak_from_this(), is_delayed, sent = std::move(request)]() mutable {
         const auto host = alive.lock();
         if (!host) return;
@@ -270,6 +274,7 @@ void EngineHost::submit(gateway::EncodedRequest request) {
         site.send(host->node_, site.node(host->node_).nonce(), host->link_to_node_, std::move(sent.header),
                   std::move(sent.body), sent.stamp);
     };
+    if (hold_us != 0 && !is_delayed) return around_.time.later(hold_us, std::move(send));
     if (!is_delayed) return send();
     if (++delayed_batches_[term] > 1) around_.time.mark("batches sent ahead");
     around_.time.later(around_.time.random.magnitude(1'000, around_.batch_delay_us), std::move(send));

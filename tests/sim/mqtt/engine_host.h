@@ -72,7 +72,7 @@ struct MqttSurroundings {
     std::map<mq::MqttProblem, std::uint64_t> problems{};
     std::uint64_t produce_requests = 0;
     bool fails_metadata = false;  // as at a node that may not know all topics yet
-    std::function<std::uint64_t(std::size_t node, const RequestBody&)> response_delay_us{};
+    std::function<std::uint64_t(std::size_t node, const RequestBody&)> response_delay_us{}, request_delay_us{};
     // Each batch of publishes takes up to so long to its node, and its response as long, so they overtake each other.
     std::uint64_t batch_delay_us = 0;
     std::uint64_t speed = 1;  // of the engines' monotonic clocks

@@ -18,6 +18,19 @@ std::size_t create_elsewhere(MqttWorld& world) {
     return std::stoul(std::get<TopicResponse>(created.body).topic.partitions.at(0).replicas.at(0).substr(1)) % 3;
 }
 
+// The node hears nothing of the sessions' log, although gossip finds it alive. Its writes to that log hang too.
+void hide_sessions_from(MqttWorld& world, std::size_t deaf, std::uint64_t duration_ms) {
+    const VirtualClock& clock = world.time.clock;
+    world.around.request_delay_us = [deaf, &clock, until_us = clock.now_us() + duration_ms * 1000](
+                                        std::size_t node, const RequestBody& request) -> std::uint64_t {
+        const auto* fetch = std::get_if<FetchRequest>(&request);
+        const auto* produce = std::get_if<ProduceRequest>(&request);
+        const std::string_view topic = fetch != nullptr ? fetch->topic : produce != nullptr ? produce->topic : "";
+        return node == deaf && topic == kMqttSessionsTopic ? until_us - std::min(until_us, clock.now_us()) : 0;
+    };
+    world.pass(3'000);
+}
+
 }  // namespace
 
 TEST_CASE("a late batch does not follow its client's newer messages, however late it is", "[fence]") {
@@ -41,6 +54,48 @@ TEST_CASE("a late batch does not follow its client's newer messages, however lat
     }
     REQUIRE(world.until([&] { return neighbour.responses.contains(77); }, 120'000));
     CHECK(values_in(world, "mqtt") == Texts{"1", "2", "neighbour's"});
+}
+
+TEST_CASE("a late batch of a session that was never stored does not follow its client's newer messages", "[fence]") {
+    const bool is_staged = GENERATE(false, true), stays_open = GENERATE(false, true);
+    CAPTURE(is_staged, stays_open);
+    MqttWorld world(1, 3);
+    const std::size_t former = create_elsewhere(world);
+    ScriptedClient neighbour(world, lasting_connect("n"), former);
+    neighbour.publish("t/b", "first");
+    hide_sessions_from(world, former, 25'000);
+    ScriptedClient provisional(world, clean_connect("d"), former);
+    CHECK(provisional.publish("t/a", "1") == mq::Reason::success);
+    world.site.stall_forwarding(former, 2'000'000);
+    provisional.socket->send(mq::Publish{"t/a", as_bytes("late"), kQos1, false, false, 77});
+    world.pass(100);
+    if (!stays_open) provisional.socket->close();
+    ScriptedClient next(world, is_staged ? lasting_connect("d") : clean_connect("d"), (former + 1) % 3);
+    next.publish("t/a", "2", is_staged ? kQos2 : kQos1);
+    world.pass(30'000);
+    CHECK(neighbour.publish("t/b", "last") == mq::Reason::success);
+    CHECK(values_in(world, "mqtt") == Texts{"first", "1", "2", "last"});
+    CHECK(next.socket->is_open());
+}
+
+TEST_CASE("the messages of a session that was never stored get through, however busy the other nodes are", "[fence]") {
+    MqttWorld world(1, 3);
+    const std::size_t slow = create_elsewhere(world), other = (slow + 1) % 3;
+    ScriptedClient(world, lasting_connect("n"), slow).publish("t/b", "first");
+    hide_sessions_from(world, slow, 15'000);
+    ScriptedClient(world, clean_connect("visitor"), other).publish("t/b", "x");
+    {
+        const ScriptedClient sensor(world, clean_connect("d"), slow);
+        sensor.socket->send(mq::Publish{"t/a", as_bytes("reading"), kQos0});
+    }
+    world.around.response_delay_us = [slow](std::size_t node, const RequestBody&) -> std::uint64_t {
+        return node == slow ? 500'000 : 0;
+    };
+    for (const std::uint64_t until_ms = world.time.clock.now_ms() + 25'000; world.time.clock.now_ms() < until_ms;)
+        ScriptedClient(world, clean_connect("visitor"), other).publish("t/b", "x");
+    const Texts values = values_in(world, "mqtt");
+    CHECK(std::ranges::count(values, "reading") == 1);
+    CHECK(values.back() == "x");
 }
 
 TEST_CASE("a batch that is stored, but not acknowledged before a takeover, is stored once", "[fence]") {

@@ -417,7 +417,6 @@ void MeshView::on_nodes(const std::vector<NodeInfo>& nodes) {
     members_.clear();
     possible_writers_.clear();
     stopped_.clear();
-    has_silent_writer_ = false;
     context_.is_mesh_upgraded = true;
     Routes::Names writers, unheard;
     for (const NodeInfo& node : nodes) {
@@ -430,7 +429,6 @@ void MeshView::on_nodes(const std::vector<NodeInfo>& nodes) {
         members_.insert(node.name);
         const bool may_write = writers.contains(node.name) || may_be_02;
         if (may_write) possible_writers_.insert(node.name);
-        if (may_write && node.state != "alive" && node.state != "left") has_silent_writer_ = true;
         if (node.state == "left" || !may_write) stopped_.insert(node.name);
         if (node.state != "alive" && node.state != "suspect") continue;
         living_.push_back(node.name);

@@ -172,8 +172,6 @@ class MeshView {
     const Routes::Names& possible_writers() const { return possible_writers_; }
     // It has left the mesh, or runs without an MQTT port.
     bool has_stopped_serving(std::string_view node) const { return stopped_.contains(node); }
-    // A node that may serve clients is not heard.
-    bool has_silent_writer() const { return has_silent_writer_; }
     bool has_living_peers() const { return living_.size() > 1; }
     // A node that is taken for dead may be at work all the same.
     bool is_only_member() const { return members_.size() == 1; }
@@ -208,7 +206,6 @@ class MeshView {
     Retry rules_retry_;
     std::uint32_t storing_nodes_ = 0;
     Routes::Names members_, possible_writers_, stopped_;
-    bool has_silent_writer_ = false;
     std::map<std::string, MappedTopic, std::less<>> topics_;
     MappedTopic* sessions_;
     MappedTopic* retained_;

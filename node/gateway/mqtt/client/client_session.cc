@@ -361,11 +361,15 @@ void ClientSession::note_ousted_nodes() {
     }
 }
 
-// The will of an earlier connection is dropped, as it would follow this connection's messages.
 void ClientSession::confirm_claim() {
     if (!opening_->claim || opening_->claim->advance() != SessionClaim::Outcome::held) return;
-    if (const std::optional<StoredSession>& former = opening_->claim->inherited();
-        former && !former->terms.will.empty()) {
+    end_provisional(opening_->claim->inherited());
+    core_.lease->write(SessionLease::Content::state);
+}
+
+// The will of an earlier connection is dropped, as it would follow this connection's messages.
+void ClientSession::end_provisional(const std::optional<StoredSession>& former) {
+    if (former && !former->terms.will.empty()) {
         ++core_.context().counters.gaps;
         core_.wire.report(
             MqttProblem::unavailable,
@@ -373,7 +377,6 @@ void ClientSession::confirm_claim() {
     }
     note_ousted_nodes();
     opening_.reset();
-    core_.lease->write(SessionLease::Content::state);
 }
 
 // The claim has ended the earlier connection, if there was one.
@@ -460,21 +463,29 @@ void ClientSession::begin_closing() {
     phase_ = Phase::closing;
 }
 
-// The will reaches this node's subscribers at once. A retained one must also replace what the client has retained, so
-// the session waits for its claim, which loses if the client has connected elsewhere. True once the claim is stored.
+// The will reaches this node's subscribers at once. A retained one must also replace what the client has retained, and
+// queued publishes are fenced best by a stored session. For both the session waits for its claim, which loses if the
+// client has connected elsewhere. True once the claim is stored.
 bool ClientSession::close_provisional() {
-    const std::optional<RecordView> will = is_contended_ ? std::nullopt : unpack_record(core_.terms.will);
     SessionClaim::Outcome outcome = SessionClaim::Outcome::failed;
-    if (will && opening_->claim) {
-        if (!opening_->claim->outlives_connection()) intake_.relay_will(*will);
-        opening_->claim->outlive_connection();
-        if (MqttMessage(*will).retain && !core_.context().is_stopping) outcome = opening_->claim->advance();
+    if (opening_->claim && !is_contended_) {
+        SessionClaim& claim = *opening_->claim;
+        if (const auto will = unpack_record(core_.terms.will); will && !claim.outlives_connection()) {
+            intake_.relay_will(*will);
+            if (!MqttMessage(*will).retain) core_.terms.will = Buffer();
+        }
+        claim.outlive_connection();
+        const bool leaves_something = !core_.terms.will.empty() || core_.has_unstored();
+        if (leaves_something && !core_.context().is_stopping) outcome = claim.advance();
+        if (outcome == SessionClaim::Outcome::held) {
+            end_provisional(claim.inherited());
+            leaves_unstored_ = core_.has_unstored();
+            if (leaves_unstored_) core_.lease->write(SessionLease::Content::state);
+            return true;
+        }
     }
     if (outcome == SessionClaim::Outcome::failed) retire();
-    if (outcome != SessionClaim::Outcome::held) return core_.not_yet();
-    note_ousted_nodes();
-    opening_.reset();
-    return true;
+    return core_.not_yet();
 }
 
 // A will follows the client's last publishes, and so does the end of its connection. If those cannot be stored, the

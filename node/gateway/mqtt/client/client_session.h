@@ -91,6 +91,7 @@ class ClientSession final : public LeaseHolder, private PacketHandler {
     void claim();
     void note_ousted_nodes();
     void confirm_claim();
+    void end_provisional(const std::optional<StoredSession>& former);
     void inherit(StoredSession state);
     void bury();
     void resume();

@@ -148,8 +148,7 @@ Handling PublishIntake::enqueue(const Publish& publish, MappedTopic& topic, cons
         return is_down && is_relayable ? relay_only(record) : core_.wait();
     }
     if (queue.is_down() && is_relayable && !services.relay.deliver_queued(record)) return relay_only(record);
-    if (!core_.source)
-        core_.source = services.sources.add(core_.lease->id(), core_.terms.user, core_.rights, core_.lease->ballot());
+    if (!core_.source) core_.source = services.sources.add(*core_.lease, core_.terms.user, core_.rights);
     core_.source->follow(core_.lease->needs());
     if (copies != nullptr) {
         queue_retained(queue, *copies, record, pending);

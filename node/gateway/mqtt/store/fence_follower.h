@@ -22,8 +22,8 @@ class FenceFollower {
     bool is_ready();
     // The leader takes no batch that is valid only below this position.
     std::uint64_t least() const { return least_; }
-    StampedFence stamp(std::uint64_t valid_to, std::uint64_t needs) const {
-        return {term_, valid_to, has_lost_floor_ ? StampedFence::kEndsTerm : needs};
+    StampedFence stamp(std::uint64_t valid_to, std::uint64_t needs, bool is_unannounced = false) const {
+        return {term_, valid_to, has_lost_floor_ ? StampedFence::kEndsTerm : needs, is_unannounced};
     }
 
   private:

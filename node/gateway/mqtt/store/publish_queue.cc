@@ -21,6 +21,11 @@ std::uint64_t needs_of(const QueuedBatch& batch) {
     return needs;
 }
 
+bool is_unannounced(const QueuedBatch& batch) {
+    return std::ranges::any_of(batch.runs(),
+                               [](const RecordRun& run) { return run.source && !run.source->is_announced(); });
+}
+
 }  // namespace
 
 PartitionQueue::PartitionQueue(EngineContext& context, SessionTable& table, Placement& placement,
@@ -258,7 +263,7 @@ void PartitionQueue::send(Entry& entry, bool is_placed) {
     last_sent_ms_ = context_.now_ms();
     context_.has_sent_batch = true;
     RequestStamp stamp;
-    stamp.fence = fence_.stamp(entry.valid_to, needs);
+    stamp.fence = fence_.stamp(entry.valid_to, needs, is_unannounced(entry.batch));
     if (!context_.are_writes_fenced()) {
         const std::uint64_t waited_ms = context_.now_ms() - entry.batch.begun_ms();
         stamp.expires_ms = context_.now_ms() + std::clamp(waited_ms, kUnfencedMs, kLingerMs);
@@ -284,7 +289,7 @@ void PartitionQueue::send_ahead() {
     last_sent_ms_ = context_.now_ms();
     context_.has_sent_batch = true;
     RequestStamp stamp;
-    stamp.fence = fence_.stamp(entry.valid_to, needs);
+    stamp.fence = fence_.stamp(entry.valid_to, needs, is_unannounced(entry.batch));
     writer_.send_ahead(topic_.name(), entry.batch.records(), stamp);
 }
 

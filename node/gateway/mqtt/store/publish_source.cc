@@ -4,11 +4,18 @@
 #include <cassert>
 #include <utility>
 
+#include "node/gateway/mqtt/store/session_lease.h"
+
 namespace sedge::gateway::mqtt {
 
 PublishSource::PublishSource(PublishSources& all, std::string id, std::string user,
-                             std::shared_ptr<const UserRights> rights, SessionBallot ballot)
-    : all_(all), id_(std::move(id)), user_(std::move(user)), rights_(std::move(rights)), ballots_{ballot} {}
+                             std::shared_ptr<const UserRights> rights, SessionBallot ballot, bool is_announced)
+    : all_(all),
+      id_(std::move(id)),
+      user_(std::move(user)),
+      rights_(std::move(rights)),
+      ballots_{ballot},
+      is_announced_(is_announced) {}
 
 PublishSource::~PublishSource() {
     if (!is_outdated()) all_.sources_.erase(id_);
@@ -41,13 +48,16 @@ PublishSources::PublishSources(EngineContext& context, SessionTable& table) : co
     table.add_listener([this](const SessionKey& key, bool /*is_tombstone*/) { on_record(key); });
 }
 
-std::shared_ptr<PublishSource> PublishSources::add(const std::string& id, const std::string& user,
-                                                   std::shared_ptr<const UserRights> rights, SessionBallot ballot) {
+// A session that is never written has an assigned id, which no other connection can claim.
+std::shared_ptr<PublishSource> PublishSources::add(const SessionLease& lease, const std::string& user,
+                                                   std::shared_ptr<const UserRights> rights) {
+    const std::string& id = lease.id();
     if (const auto found = sources_.find(id); found != sources_.end()) {
         if (found->second->user_ == user) return found->second->shared_from_this();
         outdate(found);
     }
-    auto source = std::make_shared<PublishSource>(*this, id, user, std::move(rights), ballot);
+    const bool is_announced = !lease.was_written() || is_connected_under(id, lease.ballot());
+    auto source = std::make_shared<PublishSource>(*this, id, user, std::move(rights), lease.ballot(), is_announced);
     sources_.emplace(source->id_, source.get());
     return source;
 }
@@ -71,8 +81,18 @@ bool PublishSources::has_unstored(std::string_view id) {
 void PublishSources::on_record(const SessionKey& key) {
     const auto found = sources_.find(key.id);
     if (found == sources_.end()) return;
-    const std::vector<SessionBallot>& own = found->second->ballots_;
-    if (key.ballot > std::ranges::min(own) && std::ranges::count(own, key.ballot) == 0) outdate(found);
+    PublishSource& source = *found->second;
+    if (std::ranges::count(source.ballots_, key.ballot) == 0) {
+        if (key.ballot > std::ranges::min(source.ballots_)) outdate(found);
+    } else if (!source.is_announced_ && is_connected_under(key.id, key.ballot)) {
+        source.is_announced_ = true;
+        source.follow(table_.tail().position());
+    }
+}
+
+bool PublishSources::is_connected_under(std::string_view id, SessionBallot ballot) const {
+    const SessionRow* row = table_.state_row(id);
+    return row != nullptr && row->ballot == ballot && row->header().kind == SessionHeader::Kind::connected;
 }
 
 // The claim itself may lie anywhere behind the last confirmed position.

@@ -20,12 +20,13 @@
 namespace sedge::gateway::mqtt {
 
 class PublishSources;
+class SessionLease;
 struct PublishOutcome;
 
 class PublishSource : public std::enable_shared_from_this<PublishSource> {
   public:
     PublishSource(PublishSources& all, std::string id, std::string user, std::shared_ptr<const UserRights> rights,
-                  SessionBallot ballot);
+                  SessionBallot ballot, bool is_announced);
     ~PublishSource();
     PublishSource(const PublishSource&) = delete;
     PublishSource& operator=(const PublishSource&) = delete;
@@ -37,6 +38,8 @@ class PublishSource : public std::enable_shared_from_this<PublishSource> {
     std::uint64_t valid_to() const { return valid_to_; }
     std::uint64_t needs() const { return needs_; }
     bool is_outdated() const { return valid_to_ != UINT64_MAX; }
+    // False for a provisional session, until it is stored as connected. Another node's claim does not meet it.
+    bool is_announced() const { return is_announced_; }
     void follow(std::uint64_t position) { needs_ = std::max(needs_, position); }
     // One of its records is left out, so no later one may be stored.
     void drop() { is_dropped_ = true; }
@@ -62,6 +65,7 @@ class PublishSource : public std::enable_shared_from_this<PublishSource> {
     std::uint64_t valid_to_ = UINT64_MAX, needs_ = 0;
     std::vector<QueuedNames> names_;
     std::size_t unstored_ = 0;
+    bool is_announced_;
     bool is_dropped_ = false, is_awaited_ = false;
 };
 
@@ -70,8 +74,8 @@ class PublishSources {
     PublishSources(EngineContext& context, SessionTable& table);
 
     // For the holder of the session's lease at this node.
-    std::shared_ptr<PublishSource> add(const std::string& id, const std::string& user,
-                                       std::shared_ptr<const UserRights> rights, SessionBallot ballot);
+    std::shared_ptr<PublishSource> add(const SessionLease& lease, const std::string& user,
+                                       std::shared_ptr<const UserRights> rights);
     // This node has taken a lease on the session.
     void on_lease(std::string_view id, SessionBallot ballot);
     // Whether records of the session are queued that no other node's claim has outdated. A task may wait() for it.
@@ -82,6 +86,7 @@ class PublishSources {
     using Sources = std::map<std::string_view, PublishSource*>;
 
     void on_record(const SessionKey& key);
+    bool is_connected_under(std::string_view id, SessionBallot ballot) const;
     void outdate(Sources::iterator source);
 
     EngineContext& context_;

@@ -31,6 +31,7 @@ class SessionTable {
     void add_listener(OnRecord on_record) { listeners_.push_back(std::move(on_record)); }
 
     LogTail& tail() { return tail_; }
+    const LogTail& tail() const { return tail_; }
     // Whether the sessions are loaded. It creates the topic if it is missing; a task may wait() for it.
     bool need() { return topic_.need() && tail_.is_loaded(); }
 

@@ -37,11 +37,10 @@ void SessionLease::write_soon() {
 
 // A session is stored as connected for as long as its node may have unstored publishes of it. Only a claim that has met
 // such a state need raise the floors. The latest of those stands in for the ones whose sessions have ended since.
-// A silent node may have a provisional session, of which the log knows nothing.
 void SessionLease::follow_former_holders() {
     SessionTable& table = writer_.table_;
     const auto is_connected = [](const SessionRow& row) { return row.header().kind == SessionHeader::Kind::connected; };
-    const bool may_have_rival = std::ranges::any_of(table.rows(id_), is_connected) || writer_.mesh_.has_silent_writer();
+    const bool may_have_rival = std::ranges::any_of(table.rows(id_), is_connected);
     needs_ = may_have_rival ? table.tail().confirmed_position() : table.takeover_position();
     writer_.context_.seal_position = std::max(writer_.context_.seal_position, needs_);
 }

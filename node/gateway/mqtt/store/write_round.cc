@@ -139,6 +139,7 @@ std::pair<ProduceManyRequest, Buffer> WriteRound::finish(const TransactionRespon
 
 RequestStamp WriteRound::stamp() const {
     RequestStamp stamp;
+    stamp.fence.valid_to = table_.tail().confirmed_position();
     if (has_end_) stamp.fence.needs = table_.takeover_position();
     for (const Member& each : members_) {
         if (each.messages > 0) stamp.fence.needs = std::max(stamp.fence.needs, each.lease->needs());

@@ -24,6 +24,17 @@ TEST_CASE("a refusal holds for the earlier attempts of a batch", "[write_fence]"
     CHECK(fence.check({fence.term(), 5, 0}, Offset{0}) == Verdict::below_floor);
 }
 
+TEST_CASE("an unannounced batch needs all that any writer has read", "[write_fence]") {
+    WriteFence fence({Epoch{1}}, 40);
+    const std::uint64_t term = fence.term();
+    CHECK(fence.check({term, 5, 0, true}, Offset{0}) == Verdict::admitted);
+    CHECK(fence.check({StampedFence::kAnyTerm, 9, 0}, Offset{1}) == Verdict::admitted);
+    CHECK(fence.check({term, 5, 0}, Offset{2}) == Verdict::admitted);
+    CHECK(fence.check({term, 5, 0, true}, Offset{3}) == Verdict::below_floor);
+    CHECK(fence.check({term, 5, 0}, Offset{3}) == Verdict::below_floor);
+    CHECK(fence.check({term, 9, 0, true}, Offset{3}) == Verdict::admitted);
+}
+
 TEST_CASE("a new fence admits no writer that has not heard of its term", "[write_fence]") {
     for (const std::uint64_t bits : {std::uint64_t{0}, UINT64_MAX}) {
         WriteFence fence({Epoch{2}}, bits);

@@ -82,7 +82,7 @@ TEST_CASE("a forwarded request keeps its fence, with a user and without one", "[
     for (const std::uint64_t user : {0U, 9U}) {
         ForwardHeader header{1, PeerTime{3, 4}};
         header.stamp.user = user;
-        header.stamp.fence = {77, 20, StampedFence::kEndsTerm};
+        header.stamp.fence = {77, 20, StampedFence::kEndsTerm, true};
         CHECK(decode_forward_header(encode_forward_header(header)) == header);
     }
 }
