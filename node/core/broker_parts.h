@@ -112,7 +112,8 @@ struct Broker::Parts {
     UserApplier user_applier{users, cluster};
     RevocationKeeper revocations{users, cluster};
     UserProposer user_proposer{options, responder, writes, cluster, access_log};
-    UserService user_service{options, lifecycle, users, responder, writes, cluster, voters, user_proposer, events};
+    UserService user_service{options, lifecycle, users,         responder,     writes,
+                             cluster, voters,    voter_lookups, user_proposer, events};
 
     // --- Logs ---
     RecordClock clock{context, cluster, writes};

@@ -46,7 +46,7 @@ UserInfo listed_user(std::string_view name, const User& user, const ListUsersReq
 
 UserService::UserService(const BrokerOptions& options, const Lifecycle& lifecycle, const UserDirectory& users,
                          Responder& responder, WriteQueue& writes, const Cluster& cluster, const VoterManager& voters,
-                         UserProposer& proposer, LimitListener& limits)
+                         VoterLookups& lookups, UserProposer& proposer, LimitListener& limits)
     : options_(options),
       lifecycle_(lifecycle),
       users_(users),
@@ -54,6 +54,7 @@ UserService::UserService(const BrokerOptions& options, const Lifecycle& lifecycl
       writes_(writes),
       cluster_(cluster),
       voters_(voters),
+      lookups_(lookups),
       proposer_(proposer),
       limits_(limits) {}
 
@@ -176,8 +177,23 @@ void UserService::on_list(Now now, const ConnectionId& from, std::uint64_t corre
     if (!knows_users(now) && (!only.empty() || users_.all().empty() || request.with_passwords)) {
         return responder_.reject(from, correlation_id, may_lack_users(options_));
     }
-    if (!only.empty()) return responder_.reject(from, correlation_id, unknown_user(only));
+    if (!only.empty()) return reject_as_unknown(now, from, correlation_id, only);
     responder_.respond(from, correlation_id, page_for(request));
+}
+
+// Gossip may bring a user late.
+void UserService::reject_as_unknown(Now now, const ConnectionId& from, std::uint64_t correlation_id,
+                                    std::string_view name) {
+    Status unknown = unknown_user(name);
+    if (!from.stamp.asks_voters || cluster_.decides_alone())
+        return responder_.reject(from, correlation_id, std::move(unknown));
+    const auto then = [this, from, correlation_id, unknown](Now, const RegisterValue* newest) {
+        if (newest == nullptr)
+            return responder_.reject(from, correlation_id, no_answer_from_voters("which users the mesh has"));
+        const bool exists = decode_user_record(*newest).value_or(UserRecord{}).user.has_value();
+        responder_.reject(from, correlation_id, exists ? may_lack_users(options_) : unknown);
+    };
+    lookups_.look_up(now, user_register(name), then);
 }
 
 void UserService::on_list(Now now, const ConnectionId& from, std::uint64_t correlation_id,

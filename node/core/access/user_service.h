@@ -7,6 +7,7 @@
 #include "node/core/access/user_proposer.h"
 #include "node/core/base/limit_listener.h"
 #include "node/core/cluster/voter_manager.h"
+#include "node/core/topics/voter_lookups.h"
 
 namespace sedge::node {
 
@@ -14,7 +15,7 @@ class UserService {
   public:
     UserService(const BrokerOptions& options, const Lifecycle& lifecycle, const UserDirectory& users,
                 Responder& responder, WriteQueue& writes, const Cluster& cluster, const VoterManager& voters,
-                UserProposer& proposer, LimitListener& limits);
+                VoterLookups& lookups, UserProposer& proposer, LimitListener& limits);
 
     void on_edit(Now now, const ConnectionId& from, std::uint64_t correlation_id, Result<UserEdit> edit);
     void on_list(Now now, const ConnectionId& from, std::uint64_t correlation_id, const ListUsersRequest& request);
@@ -27,6 +28,7 @@ class UserService {
     Status check_mesh(Now now) const;
     Status time_revocation(Now now, UserEdit& edit) const;
     Status check_capacity(Now now, const UserEdit& edit);
+    void reject_as_unknown(Now now, const ConnectionId& from, std::uint64_t correlation_id, std::string_view name);
     ListUsersResponse page_for(const ListUsersRequest& request) const;
 
     const BrokerOptions& options_;
@@ -36,6 +38,7 @@ class UserService {
     WriteQueue& writes_;
     const Cluster& cluster_;
     const VoterManager& voters_;
+    VoterLookups& lookups_;
     UserProposer& proposer_;
     LimitListener& limits_;
 };

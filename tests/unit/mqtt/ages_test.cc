@@ -71,6 +71,60 @@ TEST_CASE("a message expires after its time, whatever the wall clocks do", "[age
     CHECK(ScriptedClient(world, lasting_connect("d"), nodes - 1).take(1) == Texts{"60"});
 }
 
+TEST_CASE("without a right clock a message expires at a node that starts while the message's node is down", "[ages]") {
+    MqttWorld world(1, 3);
+    for (std::size_t node = 0; node < 3; ++node) world.set_clock(node, -50 * kYearMs);
+    world.pass(15'000);
+    ScriptedClient(world, lasting_connect("d")).subscribe({"t/#", kQos1});
+    for (const std::uint32_t expiry_s : {40U, 120U}) {
+        mq::Properties properties;
+        properties.message_expiry_s = expiry_s;
+        ScriptedClient(world, clean_connect("p"), 2).publish("t/a", std::to_string(expiry_s), kQos1, false, properties);
+    }
+    world.pass(3'000);
+    world.end(2, true);
+    world.pass(40'000);
+    restart(world);
+    world.pass(10'000);
+    CHECK(ScriptedClient(world, lasting_connect("d")).take(1) == Texts{"120"});
+}
+
+TEST_CASE("a clock that runs ahead deletes no program's retained record, and hides none without a report", "[ages]") {
+    MqttWorld world(1, 1);
+    ScriptedClient device(world, lasting_connect("d"));
+    device.subscribe({"t/#", kQos1});
+    world.set_clock(0, kYearMs);
+    world.pass(15'000);
+    BatchBuilder batch;
+    const std::vector<RecordHeader> headers{{"mqtt.retain", as_bytes("1")}, {"mqtt.message_expiry", as_bytes("3600")}};
+    batch.add(world.time.clock.wall_ms(), as_bytes("t/a"), as_bytes("open"), headers);
+    ProduceRequest request;
+    request.topic = "mqtt";
+    request.partition = PartitionIndex{};
+    REQUIRE(world.ask(request, batch.finish()).error() == nullptr);
+    world.pass(30'000);
+    CHECK(device.messages.empty());
+    CHECK(counters_of(world).gaps == 1);
+    world.set_clock(0, 0);
+    ScriptedClient newcomer(world, clean_connect("n"));
+    newcomer.subscribe({"t/#", kQos1});
+    CHECK(newcomer.take(1) == Texts{"open"});
+}
+
+TEST_CASE("the sessions of a user that no node has seen yet wait for that user", "[ages]") {
+    MqttWorld world(1, 1);
+    const std::vector<Permission> permissions{{Operation::read, ResourceKind::topic, "*"}};
+    world.around.users["u"] = permissions;
+    ScriptedClient(world, as_user(lasting_connect("d"), "u")).disconnect();
+    world.pass(1'000);
+    world.around.users.clear();
+    restart(world);
+    world.pass(900'000);
+    world.around.users["u"] = permissions;
+    world.on_access_changed();
+    CHECK(ScriptedClient(world, as_user(lasting_connect("d"), "u")).session_present);
+}
+
 TEST_CASE("with a right clock the time without power counts", "[ages]") {
     MqttWorld world(1, 1);
     ScriptedClient(world, lasting_connect("d", 60)).disconnect();

@@ -103,7 +103,8 @@ void RightsDirectory::poll() {
         wanted_.pop_front();
         calls_.emplace_back(context_.channel)
             .start(ListUsersRequest{.user = user, .effective = true},
-                   [this, user, generation = generation_](const Reply& reply) { on_reply(user, generation, reply); });
+                   [this, user, generation = generation_](const Reply& reply) { on_reply(user, generation, reply); },
+                   {}, {.asks_voters = true});
     }
 }
 

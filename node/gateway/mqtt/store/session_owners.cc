@@ -5,16 +5,16 @@
 namespace sedge::gateway::mqtt {
 namespace {
 
-constexpr std::uint64_t kUnseenOwnerMs = 600'000, kUnseenOwnerAtLimitMs = 5'000, kOwnersEveryMs = 1'000;
+constexpr std::uint64_t kOwnersEveryMs = 1'000;
 
 }  // namespace
 
 bool SessionOwners::is_removed(std::string_view user) const {
     const auto found = owners_.find(user);
-    if (!is_current_ || found == owners_.end() || found->second.absent_since_ms == kNeverMs) return false;
+    if (!is_current_ || found == owners_.end() || !found->second.is_absent) return false;
+    const Owner& owner = found->second;
     const bool is_full = table_.client_sessions() >= context_.options.max_sessions || !table_.has_capacity();
-    return found->second.was_seen ||
-           context_.now_ms() >= found->second.absent_since_ms + (is_full ? kUnseenOwnerAtLimitMs : kUnseenOwnerMs);
+    return owner.was_seen || (is_full && owner.rights->is_known && !owner.rights->exists);
 }
 
 void SessionOwners::on_access_changed() {
@@ -48,7 +48,8 @@ void SessionOwners::on_page(const Reply& reply) {
     for (auto& [user, owner] : owners_) {
         const bool exists = listed_.contains(user);
         owner.was_seen = owner.was_seen || exists;
-        owner.absent_since_ms = exists ? kNeverMs : std::min(owner.absent_since_ms, context_.now_ms());
+        owner.is_absent = !exists;
+        owner.rights = owner.was_seen ? nullptr : rights_.find(user);
     }
     listed_.clear();
     after_.clear();

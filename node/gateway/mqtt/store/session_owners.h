@@ -7,31 +7,35 @@
 #include <string>
 #include <string_view>
 
+#include "node/gateway/mqtt/base/user_rights.h"
 #include "node/gateway/mqtt/store/session_table.h"
 
 namespace sedge::gateway::mqtt {
 
 class SessionOwners {
   public:
-    SessionOwners(EngineContext& context, const SessionTable& table)
-        : context_(context), table_(table), call_(context.channel) {}
+    SessionOwners(EngineContext& context, const SessionTable& table, RightsDirectory& rights)
+        : context_(context), table_(table), rights_(rights), call_(context.channel) {}
 
-    // A user that this node has never seen may be on its way, by gossip or by a restore. It counts as removed only
-    // after some minutes, or after seconds if the mesh has no room for further sessions.
+    // A user that this node has never seen may be on its way, by gossip or by a restore. It counts as removed only if
+    // the mesh has no room for further sessions, and the voters do not know it. Otherwise its sessions stay until they
+    // expire.
     bool is_removed(std::string_view user) const;
     void on_access_changed();
     void poll();
 
   private:
     struct Owner {
-        std::uint64_t absent_since_ms = kNeverMs;
+        bool is_absent = false;
         bool was_seen = false;
+        std::shared_ptr<const UserRights> rights{};  // of one that is absent and was never seen
     };
 
     void on_page(const Reply& reply);
 
     EngineContext& context_;
     const SessionTable& table_;
+    RightsDirectory& rights_;
     RequestChannel::Call call_;
     Retry retry_;
     std::map<std::string, Owner, std::less<>> owners_;

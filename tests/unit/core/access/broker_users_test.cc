@@ -178,6 +178,19 @@ TEST_CASE("a restarted node says that it knows its users only after it has caugh
     CHECK(mesh.broker(2).is_valid(ann) == is_partitioned);
 }
 
+TEST_CASE("a gateway learns that a user is unknown only from the voters", "[broker_users]") {
+    SecuredMesh mesh(3);
+    mesh.add_user("ann");
+    mesh.pass(5'000);
+    mesh.isolate(2);
+    mesh.add_user("late");
+    CHECK(MeshShell::error(mesh.ask(2, ListUsersRequest{"late"})) == ErrorCode::unknown_user);
+    mesh.stamp.asks_voters = true;
+    CHECK(MeshShell::error(mesh.await(mesh.send(2, ListUsersRequest{"late"}))) == ErrorCode::not_leader);
+    CHECK(MeshShell::error(mesh.ask(2, ListUsersRequest{"ann"})) == ErrorCode::ok);
+    CHECK(MeshShell::error(mesh.ask(0, ListUsersRequest{"nobody"})) == ErrorCode::unknown_user);
+}
+
 TEST_CASE("a user that only a minority has stored does not stay after a restart", "[broker_users]") {
     SecuredMesh mesh(3);
     mesh.add_user("ann");
