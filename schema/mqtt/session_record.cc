@@ -235,6 +235,7 @@ Buffer encode_seam(const Seam& seam) {
     seam_fields(out, kSessionFormat, seam);
     moment_fields(out, seam.made);
     out.list(seam.stamped, [&](const std::string& topic) { out.text(topic); });
+    epochs_fields(out, seam.ends);
     return value;
 }
 
@@ -246,6 +247,7 @@ std::optional<Seam> decode_seam(ByteView value) {
     seam.made.wall_ms = seam.wall_ms;
     if (!in.is_at_end()) moment_fields(in, seam.made);
     if (!in.is_at_end()) in.list(seam.stamped, [&](std::string& topic) { in.text(topic); });
+    if (!in.is_at_end()) epochs_fields(in, seam.ends);
     const auto is_valid = [](const MqttRule& rule) { return check_rule(rule).ok(); };
     if (!in.ok() || !std::ranges::all_of(seam.former_rules, is_valid) || !std::ranges::all_of(seam.rules, is_valid))
         return std::nullopt;

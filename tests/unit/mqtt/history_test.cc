@@ -4,11 +4,11 @@
 namespace sedge::sim {
 namespace {
 
-// The default topic lies on one node, which gets an old disk. The sessions have three replicas.
+// One topic lies on one node, which gets an old disk. The sessions have three replicas.
 class ForgetfulWorld : public MqttWorld {
   public:
-    ForgetfulWorld() : MqttWorld(1, 3) {
-        const gateway::Reply created = ask(CreateTopicRequest{"mqtt", 1, 1, {}});
+    explicit ForgetfulWorld(std::string_view topic = "mqtt") : MqttWorld(1, 3), topic_(topic) {
+        const gateway::Reply created = ask(CreateTopicRequest{topic, 1, 1, {}});
         holder_ = std::stoul(std::get<TopicResponse>(created.body).topic.partitions.at(0).replicas.at(0).substr(1)) - 1;
     }
 
@@ -16,7 +16,7 @@ class ForgetfulWorld : public MqttWorld {
     Texts publish(const std::string& prefix, std::size_t count) {
         Texts payloads;
         while (payloads.size() < count)
-            produce_natively(*this, "mqtt", "t/a", payloads.emplace_back(prefix + std::to_string(payloads.size())));
+            produce_natively(*this, topic_, "t/a", payloads.emplace_back(prefix + std::to_string(payloads.size())));
         return payloads;
     }
     void save_disk() {
@@ -31,6 +31,7 @@ class ForgetfulWorld : public MqttWorld {
     }
 
   private:
+    const std::string topic_;
     std::size_t holder_ = 0;
     std::optional<MeshBackup> saved_;
 };
@@ -81,6 +82,35 @@ TEST_CASE("a cursor beyond a lost end has not passed a later seam", "[history]")
         return fetch != nullptr && fetch->topic == "mqtt" ? 200'000 : 0;
     };
     CHECK(ScriptedClient(world, lasting_connect("d"), world.other_node()).take(2) == Texts{"before", "after"});
+}
+
+TEST_CASE("a subscriber that has never read a topic gets the records that replace lost ones below a seam",
+          "[history]") {
+    const std::string filter = GENERATE("t/#", "$share/g/t/#");
+    const std::size_t new_records = GENERATE(3U, 12U);
+    CAPTURE(filter, new_records);
+    ForgetfulWorld world("moved");
+    world.publish("foreign ", 2);
+    world.save_disk();
+    world.publish("lost ", 8);
+    {
+        ScriptedClient device(world, lasting_connect("d"), world.other_node());
+        device.subscribe({filter, kQos1});
+        device.disconnect();
+    }
+    world.pass(3'000);
+    ScriptedClient publisher(world, lasting_connect("p"), world.other_node());
+    publisher.publish("t/a", "before");
+    REQUIRE(world.ask(AddMqttRuleRequest{"t/#", "moved"}).error() == nullptr);
+    world.pass(3'000);
+    world.return_to_saved_disk();
+    Texts expected = world.publish("new ", new_records);
+    expected.insert(expected.begin(), "before");
+    world.around.response_delay_us = [](std::size_t, const RequestBody& body) -> std::uint64_t {
+        const auto* fetch = std::get_if<FetchRequest>(&body);
+        return fetch != nullptr && fetch->topic == "mqtt" ? 200'000 : 0;
+    };
+    CHECK(ScriptedClient(world, lasting_connect("d"), world.other_node()).take(expected.size()) == expected);
 }
 
 TEST_CASE("a connected subscriber gets them too, if its node hears of the loss only afterwards", "[history]") {

@@ -39,6 +39,13 @@ std::uint32_t partition_among(const RecordView& record, std::uint32_t partitions
     return partitions <= 1 ? 0 : partition_of_key(record.key.value_or(ByteView()), partitions).value;
 }
 
+std::uint32_t last_epoch_in(const std::vector<TopicOffsets>& list, std::string_view topic, std::uint64_t tag,
+                            std::uint32_t partition) {
+    const TopicOffsets* entry = find_offsets(list, topic);
+    const std::uint32_t epoch = entry != nullptr && entry->tag == tag ? entry->epoch_of(partition) : 0;
+    return epoch != 0 ? epoch : UINT32_MAX;
+}
+
 // --- One topic ---
 
 MappedTopic::MappedTopic(EngineContext& context, std::string topic, Spec spec)
@@ -94,6 +101,11 @@ std::uint64_t MappedTopic::end_in(const std::vector<TopicOffsets>& list, std::ui
         if (each.topic == name_) highest = std::max(highest, offset_in(tag_, ancestors_, each, partition));
     }
     return highest;
+}
+
+bool MappedTopic::is_before(const std::vector<TopicOffsets>& list, std::uint32_t partition, std::uint64_t offset,
+                            std::uint32_t epoch) const {
+    return offset < end_in(list, partition) && epoch <= last_epoch_in(list, name_, tag_, partition);
 }
 
 ListOffsetsRequest MappedTopic::end_request(std::uint32_t partition, Isolation isolation) const {

@@ -26,6 +26,11 @@ namespace sedge::gateway::mqtt {
 // Where a key lies among so many partitions.
 std::uint32_t partition_among(const RecordView& record, std::uint32_t partitions);
 
+// No record below the list's offset for the partition had a higher leader epoch, in the topic with this tag. UINT32_MAX
+// if the list does not say.
+std::uint32_t last_epoch_in(const std::vector<TopicOffsets>& list, std::string_view topic, std::uint64_t tag,
+                            std::uint32_t partition);
+
 class MappedTopic {
   public:
     struct Spec {
@@ -81,6 +86,9 @@ class MappedTopic {
     bool is_replicated() const { return most_replicas_ > 1; }
     // The highest offset that the list's entries for this topic stand for; 0 if it has none.
     std::uint64_t end_in(const std::vector<TopicOffsets>& list, std::uint32_t partition) const;
+    // Whether a record lies below that offset, and has not replaced a lost record there.
+    bool is_before(const std::vector<TopicOffsets>& list, std::uint32_t partition, std::uint64_t offset,
+                   std::uint32_t epoch) const;
     ListOffsetsRequest end_request(std::uint32_t partition, Isolation isolation) const;
 
     // The highest timestamp of the messages of QoS 0 that this node's subscribers have been offered.

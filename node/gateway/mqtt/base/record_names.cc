@@ -62,7 +62,7 @@ std::optional<std::string> RecordNames::name_of(const MappedTopic& topic, std::u
     const bool is_reserved = key.starts_with("$SYS") && matches("$SYS/#", key) && !is_open_to_publishers(rules, key);
     if (has_name && !is_reserved) {
         const auto is_before = [&](const std::vector<TopicOffsets>& ends) {
-            return record.offset < topic.end_in(ends, partition);
+            return topic.is_before(ends, partition, record.offset, record.epoch);
         };
         if (routes.has_led_to(topic.name(), key, std::cref(is_before))) return std::string();
         if (routes.has_moved_from(topic.name(), key) && may_write_new_topic(topic, record)) return std::string();

@@ -12,8 +12,7 @@ constexpr std::size_t kMaxLookedUpFilters = 64;
 
 bool RecordPlace::is_before(const std::vector<TopicOffsets>& list) const {
     if (list.empty() || offset >= feed->offset_in(list, partition).value_or(0)) return false;
-    const TopicOffsets* entry = find_offsets(list, feed->name());
-    return entry->tag != tag || entry->epoch_of(partition) == 0 || epoch <= entry->epoch_of(partition);
+    return epoch <= last_epoch_in(list, feed->name(), tag, partition);
 }
 
 FeedReader::FeedReader(MqttFeeds& feeds, FeedTarget& target, EngineTask& task, std::vector<Offsets> starts)
@@ -162,7 +161,7 @@ void FeedReader::attach(TopicFeed& feed, const FeedEnds& ends) {
             end && is_sealed ? std::max(*end, feed.offset_in(open_ends, partition).value_or(0)) : UINT64_MAX;
         attachment.cursors.push_back({next, was_away ? backlog_end : 0, end ? ends.epochs[partition] : 0, false,
                                       was_away && !is_sealed ? feed.request_live_end(partition) : 0});
-        if (was_away) add_doubts(attachment, partition);
+        add_doubts(attachment, partition, seam);
         starts.offsets.push_back(end.value_or(next));
         starts.epochs.push_back(end ? ends.epochs[partition] : epoch_of(attachment, partition));
     }
@@ -172,18 +171,26 @@ void FeedReader::attach(TopicFeed& feed, const FeedEnds& ends) {
     passed_seam_ = 0;
 }
 
-void FeedReader::add_doubts(Attachment& attachment, std::uint32_t partition) {
+// A start without a cursor for the topic goes by the seam.
+void FeedReader::add_doubts(Attachment& attachment, std::uint32_t partition, const Offsets* seam) {
     TopicFeed& feed = *attachment.feed;
     const std::uint32_t present = attachment.cursors[partition].epoch;
-    for (const Offsets& each : fitting_->starts) {
-        const TopicOffsets* start = find_offsets(each, feed.name());
-        if (start == nullptr || start->tag != feed.tag() || partition >= start->offsets.size()) continue;
+    const auto add = [&](const TopicOffsets* start) {
+        if (start == nullptr || start->tag != feed.tag() || partition >= start->offsets.size()) return;
         const std::uint32_t epoch = start->epoch_of(partition);
-        if (epoch == 0 || (present != 0 && present <= epoch)) continue;
+        if (epoch == 0 || (present != 0 && present <= epoch)) return;
         const std::uint64_t offset = start->offsets[partition];
         attachment.doubts.push_back(
             {partition, epoch, offset, feed.check_history(partition, offset, epoch, task_.number())});
+    };
+    if (!fitting_) return;
+    bool goes_by_seam = fitting_->starts.empty();
+    for (const Offsets& each : fitting_->starts) {
+        const TopicOffsets* start = find_offsets(each, feed.name());
+        goes_by_seam = goes_by_seam || start == nullptr;
+        add(start);
     }
+    if (goes_by_seam && seam != nullptr) add(find_offsets(*seam, feed.name()));
 }
 
 // Returns true once the cursor has none.

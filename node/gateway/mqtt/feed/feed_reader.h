@@ -135,7 +135,7 @@ class FeedReader {
     std::optional<std::uint64_t> start_in(const TopicFeed& feed, std::uint32_t partition, const Offsets* seam) const;
     const Offsets* first_seam_for(TopicFeed& feed) const;
     Attachment* find(std::string_view topic);
-    void add_doubts(Attachment& attachment, std::uint32_t partition);
+    void add_doubts(Attachment& attachment, std::uint32_t partition, const Offsets* seam);
     bool settle_doubts(Attachment& attachment, std::uint32_t partition);
     void fit(Attachment& attachment);
     static std::uint32_t epoch_of(const Attachment& attachment, std::uint32_t partition);

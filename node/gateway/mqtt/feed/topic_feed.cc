@@ -8,6 +8,7 @@ namespace sedge::gateway::mqtt {
 namespace {
 
 constexpr std::uint32_t kLiveWaitMs = 5'000;
+constexpr std::size_t kMaxEpochStarts = 64;
 
 }  // namespace
 
@@ -62,8 +63,10 @@ std::optional<std::uint64_t> TopicFeed::offset_in(const std::vector<TopicOffsets
 }
 
 std::uint64_t TopicFeed::end_at(const Routes::StoredSeam& seam, std::uint32_t partition) const {
-    const std::uint64_t end = offset_in(seam.seam.ends, partition).value_or(0);
+    std::uint64_t end = offset_in(seam.seam.ends, partition).value_or(0);
     const Partition& log = partitions_[partition];
+    auto later = log.epoch_starts.upper_bound(last_epoch_in(seam.seam.ends, name(), tag_, partition));
+    for (; later != log.epoch_starts.end(); ++later) end = std::min(end, later->second);
     return log.known_end_version >= seam.number ? std::min(end, log.known_end) : end;
 }
 
@@ -156,8 +159,22 @@ bool TopicFeed::may_release(Held& held) {
     return !held.needs_lookup && names_.knows_writers(topic_, held.chunk);
 }
 
-RecordChunk TopicFeed::release(const Partition& partition, std::unique_ptr<Held> held) {
+void TopicFeed::note_epochs(Partition& partition, const RecordChunk& chunk) {
+    std::uint32_t noted = 0;
+    for (const ChunkRecord& record : chunk.records_from(0)) {
+        if (record.epoch == noted) continue;
+        noted = record.epoch;
+        std::uint64_t& start = partition.epoch_starts.try_emplace(noted, record.offset).first->second;
+        start = std::min(start, record.offset);
+        if (partition.epoch_starts.size() > kMaxEpochStarts)
+            partition.epoch_starts.erase(partition.epoch_starts.begin());
+        if (noted == chunk.last_epoch()) return;
+    }
+}
+
+RecordChunk TopicFeed::release(Partition& partition, std::unique_ptr<Held> held) {
     RecordChunk chunk = std::move(held->chunk);
+    note_epochs(partition, chunk);
     for (const ChunkRecord& record : chunk.records_from(0)) {
         if (record.message.qos == QoS::at_most_once) topic_.on_offered(record.message.record.timestamp_ms);
     }

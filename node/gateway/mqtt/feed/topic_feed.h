@@ -52,7 +52,8 @@ class TopicFeed {
     std::uint64_t own_start(std::uint32_t partition) const {
         return restored_end(ancestors_, PartitionIndex{partition}).value;
     }
-    // Where the seam crosses a partition, or where the log ends if it has lost the records up to there.
+    // Where the seam crosses a partition. If the log has lost the records up to there: where it ends, or where the
+    // records begin that have replaced them.
     std::uint64_t end_at(const Routes::StoredSeam& seam, std::uint32_t partition) const;
     // Whether the record that lay there in the topic with this tag is this topic's too.
     bool still_has(std::uint64_t tag, std::uint32_t partition, std::uint64_t offset) const;
@@ -119,6 +120,7 @@ class TopicFeed {
         Retry load_retry;
         std::unique_ptr<Held> live_chunk;
         std::unique_ptr<Held> loaded_chunk;
+        std::map<std::uint32_t, std::uint64_t> epoch_starts;  // the lowest offset that each epoch was read at
         // The log ended here after the routes had reached that version.
         std::uint64_t known_end = 0, known_end_version = 0;
     };
@@ -135,7 +137,8 @@ class TopicFeed {
     bool may_follow_unknown_seam(const RecordChunk& chunk) const;
     std::unique_ptr<Held> hold(RecordChunk chunk);
     bool may_release(Held& held);
-    RecordChunk release(const Partition& partition, std::unique_ptr<Held> held);
+    static void note_epochs(Partition& partition, const RecordChunk& chunk);
+    RecordChunk release(Partition& partition, std::unique_ptr<Held> held);
     void release_chunks(Partition& partition);
     void wake_wanted(Partition& partition, std::uint64_t from, std::uint64_t to);
     void on_failure(Retry& retry, const Status& status);

@@ -1,4 +1,6 @@
 #include "node/gateway/mqtt/layout/ends_survey.h"
+#include "node/gateway/mqtt/base/record_chunk.h"
+#include "node/gateway/session/fetching.h"
 #include "schema/topics/topic_settings.h"
 
 #include <algorithm>
@@ -11,7 +13,7 @@ EndsSurvey::EndsSurvey(EngineContext& context, const TopicNames& topics, std::ui
 }
 
 bool EndsSurvey::Topic::is_done() const {
-    return is_described && std::ranges::all_of(ends, [](const auto& each) { return each.has_value(); });
+    return is_described && std::ranges::all_of(epochs, [](const auto& each) { return each.has_value(); });
 }
 
 bool EndsSurvey::poll() {
@@ -32,7 +34,10 @@ void EndsSurvey::ask(Topic& topic) {
     }
     stamp.fence.needs = seals_at_;
     for (std::uint32_t partition = 0; partition < topic.ends.size(); ++partition) {
-        if (topic.ends[partition]) continue;
+        if (const std::optional<std::uint64_t>& end = topic.ends[partition]) {
+            if (!topic.epochs[partition]) ask_epoch(topic, partition, Offset{*end - 1});
+            continue;
+        }
         ++topic.pending;
         const ListOffsetsRequest request{topic.name, PartitionIndex{partition}, ListOffsetsRequest::At::end, 0,
                                          false,      Isolation::uncommitted};
@@ -50,12 +55,16 @@ void EndsSurvey::on_described(Topic& topic, const Reply& reply) {
     }
     const TopicInfo& info = std::get<TopicResponse>(reply.body).topic;
     const TopicAncestors ancestors = ancestors_of(info);
-    if (tag_of(info.id) != topic.id_tag) topic.ends.clear();
+    if (tag_of(info.id) != topic.id_tag) {
+        topic.ends.clear();
+        topic.epochs.clear();
+    }
     topic.is_described = true;
     topic.stamps_writer = is_turned_on(info, "stamp_writer");
     topic.id_tag = tag_of(info.id);
     topic.tag = tag_of(info.id, ancestors);
     topic.ends.resize(info.partitions.size());
+    topic.epochs.resize(info.partitions.size());
     topic.restored_ends.clear();
     for (const PartitionInfo& each : info.partitions)
         topic.restored_ends.push_back(restored_end(ancestors, each.partition).value);
@@ -64,16 +73,27 @@ void EndsSurvey::on_described(Topic& topic, const Reply& reply) {
 // The records of a restore that is under way are old, so they lie before the end.
 void EndsSurvey::on_end(Topic& topic, std::uint32_t partition, const Reply& reply) {
     --topic.pending;
-    if (const ErrorResponse* error = reply.error()) {
-        const ErrorCode code = error->status.code;
-        if (code == ErrorCode::unknown_topic || code == ErrorCode::unknown_partition) topic.is_described = false;
-        return on_failure(topic, error->status);
-    }
-    topic.ends[partition] =
-        std::max(std::get<ListOffsetsResponse>(reply.body).offset.value, topic.restored_ends[partition]);
+    if (const ErrorResponse* error = reply.error()) return on_failure(topic, error->status);
+    const std::uint64_t end = std::get<ListOffsetsResponse>(reply.body).offset.value;
+    topic.ends[partition] = std::max(end, topic.restored_ends[partition]);
+    if (seals_at_ == 0 || end <= topic.restored_ends[partition]) topic.epochs[partition] = 0;
+}
+
+void EndsSurvey::ask_epoch(Topic& topic, std::uint32_t partition, Offset last) {
+    ++topic.pending;
+    calls_.start(probe_of(topic.name, PartitionIndex{partition}, last), [this, &topic, partition](const Reply& reply) {
+        --topic.pending;
+        const ErrorCode code = reply.status().code;
+        if (code != ErrorCode::ok && code != ErrorCode::offset_out_of_range && code != ErrorCode::damaged)
+            return on_failure(topic, reply.status());
+        const std::optional<BatchHeader> batch = first_batch_of(reply);
+        topic.epochs[partition] = batch ? batch->epoch.value : 0;
+    });
 }
 
 void EndsSurvey::on_failure(Topic& topic, const Status& status) {
+    if (status.code == ErrorCode::unknown_topic || status.code == ErrorCode::unknown_partition)
+        topic.is_described = false;
     context_.on_failure(topic.retry, "move to new rules or partitions, which needs the topic '" + topic.name + "'",
                         status);
 }
@@ -84,6 +104,7 @@ std::vector<TopicOffsets> EndsSurvey::ends() const {
         if (topic.ends.empty()) continue;
         TopicOffsets& ends = all.emplace_back(TopicOffsets{topic.name, topic.tag});
         for (const std::optional<std::uint64_t>& end : topic.ends) ends.offsets.push_back(end.value_or(0));
+        for (const std::optional<std::uint32_t>& epoch : topic.epochs) ends.epochs.push_back(epoch.value_or(0));
     }
     return all;
 }

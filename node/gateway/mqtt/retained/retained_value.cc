@@ -69,7 +69,8 @@ RetainedCopy::RetainedCopy(RecordView record, std::string_view topic, std::uint6
 
 std::size_t next_seam_of(const Routes& routes, const RetainedValue& value) {
     const auto next = std::ranges::find_if(routes.seams(), [&](const Routes::StoredSeam& each) {
-        return value.place.point.offset < value.topic->end_in(each.seam.ends, value.place.partition);
+        return value.topic->is_before(each.seam.ends, value.place.partition, value.place.point.offset,
+                                      value.place.point.epoch);
     });
     return static_cast<std::size_t>(next - routes.seams().begin());
 }
