@@ -1,21 +1,26 @@
 #include "node/gateway/mqtt/base/message_ages.h"
 
 #include <algorithm>
+#include <utility>
+#include <vector>
 
 #include "node/gateway/mqtt/base/engine_context.h"
 #include "schema/mqtt/topic_names.h"
+#include "schema/util/printable.h"
 #include "schema/util/quantity.h"
 
 namespace sedge::gateway::mqtt {
 namespace {
 
 constexpr std::uint64_t kReadingEveryMs = 600'000;
-constexpr std::size_t kMaxReadings = 1'024;
+constexpr std::size_t kMaxReadings = 1'024, kMaxPassedOnReadings = 64;
 
 struct ClockStamp {
     std::uint64_t timestamp_ms = 0;
     Moment moment{};
     std::uint64_t incarnation = 0;
+    std::vector<std::pair<std::uint64_t, std::uint64_t>>
+        others{};  // of a reading: incarnations, and their running times
 };
 
 std::optional<ClockStamp> parse_clock_stamp(std::string_view text) {
@@ -27,7 +32,20 @@ std::optional<ClockStamp> parse_clock_stamp(std::string_view text) {
         if (!number) return std::nullopt;
         *field = *number;
     }
+    while (!parts.is_done() && stamp.others.size() < kMaxPassedOnReadings) {
+        const auto incarnation = parse_whole_number(parts.next());
+        const auto running_ms = parts.is_done() ? std::nullopt : parse_whole_number(parts.next());
+        if (!incarnation || !running_ms) break;
+        stamp.others.emplace_back(*incarnation, *running_ms);
+    }
     return stamp;
+}
+
+// A program that writes an old record's headers again gives it a new timestamp.
+std::optional<ClockStamp> clock_stamp_of(const RecordView& record) {
+    const auto header = std::ranges::find(record.headers, kSinceHeader, &RecordHeader::name);
+    auto stamp = header == record.headers.end() ? std::nullopt : parse_clock_stamp(as_text(header->value));
+    return stamp && stamp->timestamp_ms == record.timestamp_ms ? stamp : std::nullopt;
 }
 
 }  // namespace
@@ -47,36 +65,70 @@ void MessageAges::stamp(RecordView& record) {
     is_reading_due_ = is_reading_due_ || (context_.moment().wall_ms == 0 && context_.now_ms() >= next_reading_ms_);
 }
 
-// A program that writes an old record's headers again gives it a new timestamp.
+std::uint64_t MessageAges::count_on(const Reading& reading) const {
+    const std::uint64_t own_ms = context_.moment().running_ms;
+    return reading.its_running_ms + own_ms - std::min(own_ms, reading.own_running_ms);
+}
+
 std::uint64_t MessageAges::age_ms(const MqttMessage& message) const {
     if (!message.expiry_s) return 0;
-    const auto header = std::ranges::find(message.record.headers, kSinceHeader, &RecordHeader::name);
-    const auto stamp =
-        header == message.record.headers.end() ? std::nullopt : parse_clock_stamp(as_text(header->value));
-    if (!stamp || stamp->timestamp_ms != message.record.timestamp_ms) return message.age_ms_at(context_.wall_ms());
+    const std::optional<ClockStamp> stamp = clock_stamp_of(message.record);
+    if (!stamp) return message.age_ms_at(context_.wall_ms());
     const auto known = readings_.find(stamp->incarnation);
-    const std::uint64_t own_ms = context_.moment().running_ms;
-    const std::uint64_t its_ms = known == readings_.end() ? 0
-                                                          : known->second.its_running_ms + own_ms -
-                                                                std::min(own_ms, known->second.own_running_ms);
+    const std::uint64_t its_ms = known == readings_.end() ? 0 : count_on(known->second);
     return std::max(context_.age_ms(stamp->moment), its_ms - std::min(its_ms, stamp->moment.running_ms));
 }
 
-std::string MessageAges::due_reading() const { return is_reading_due_ ? reading(0) : std::string(); }
+bool MessageAges::is_expiry_proven(const MqttMessage& message) const {
+    return is_expired(message) && (context_.moment().wall_ms != 0 || clock_stamp_of(message.record));
+}
+
+bool MessageAges::skips_expired(const MqttMessage& message) {
+    if (!is_expired(message)) return false;
+    if (!is_expiry_proven(message)) {
+        context_.report_gap(
+            "a subscriber skips a record of '" + std::string(excerpt(message.topic)) +
+            "' that has expired by this node's clock, which is not synchronised; set the clock, or trust_clock");
+    }
+    return true;
+}
+
+std::string MessageAges::due_reading() const {
+    if (!is_reading_due_) return {};
+    std::map<std::uint64_t, std::string> others;
+    for (const auto& [incarnation, each] : readings_) {
+        others[each.number] = "/" + std::to_string(incarnation) + "/" + std::to_string(count_on(each));
+        if (others.size() > kMaxPassedOnReadings) others.erase(others.begin());
+    }
+    std::string text = reading(0);
+    for (const auto& [number, other] : others) text += other;
+    return text;
+}
 
 void MessageAges::on_reading(std::string_view text) {
     const std::optional<ClockStamp> stamp = parse_clock_stamp(text);
     if (!stamp) return;
     if (stamp->incarnation == context_.incarnation()) {
-        is_reading_due_ = false;
+        is_reading_due_ = stamp->others.size() < std::min(readings_.size(), kMaxPassedOnReadings);
         next_reading_ms_ = context_.now_ms() + kReadingEveryMs;
-    } else if (!readings_.contains(stamp->incarnation)) {
-        is_reading_due_ = true;  // one of the two has just started, and cannot tell how old the stored readings are
+        return;
     }
-    if (readings_.size() >= kMaxReadings)
-        readings_.erase(
-            std::ranges::min_element(readings_, {}, [](const auto& each) { return each.second.own_running_ms; }));
-    readings_[stamp->incarnation] = {stamp->moment.running_ms, context_.moment().running_ms};
+    // One of the two has just started, and cannot tell how old the stored readings are.
+    if (!readings_.contains(stamp->incarnation)) is_reading_due_ = true;
+    const Moment now = context_.moment();
+    const bool is_own_clock = now.clock != 0 && stamp->moment.clock == now.clock;
+    const std::uint64_t own_running_ms = is_own_clock ? stamp->moment.running_ms : now.running_ms;
+    for (const auto& [incarnation, running_ms] : stamp->others) note(incarnation, {running_ms, own_running_ms});
+    note(stamp->incarnation, {stamp->moment.running_ms, own_running_ms});
+}
+
+void MessageAges::note(std::uint64_t incarnation, Reading reading) {
+    if (incarnation == context_.incarnation()) return;
+    const auto [known, is_new] = readings_.try_emplace(incarnation, reading);
+    reading.number = is_new ? ++last_number_ : known->second.number;
+    if (count_on(reading) >= count_on(known->second)) known->second = reading;
+    if (readings_.size() > kMaxReadings)
+        readings_.erase(std::ranges::min_element(readings_, {}, [](const auto& each) { return each.second.number; }));
 }
 
 }  // namespace sedge::gateway::mqtt

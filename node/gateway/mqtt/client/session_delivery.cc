@@ -72,7 +72,7 @@ bool SessionDelivery::offer(const MqttMessage& message, const RecordPlace& place
     const std::optional<DeliveryTerms> terms = subscriptions_.terms_for(message, place);
     if (!terms || (is_backlog && terms->qos == QoS::at_most_once) || may_have_got(message)) return true;
     if (!may_deliver() || window_.next_repeat() != nullptr || is_cut_open_) return false;
-    if (core_.context().ages.is_expired(message) || core_.services.relay.has_overtaken(message, place)) return true;
+    if (core_.context().ages.skips_expired(message) || core_.services.relay.has_overtaken(message, place)) return true;
     if (!core_.rights->allows(Operation::read, place.feed->name(), message.record.key)) return true;
     if (!window_.has_capacity(terms->qos)) return false;
     has_changed_ = window_.send(message, *terms, {0, place}) || has_changed_;

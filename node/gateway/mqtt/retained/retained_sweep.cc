@@ -36,7 +36,7 @@ void RetainedSweep::poll() {
 void RetainedSweep::sweep(std::string_view name, const RetainedValue& copy, BatchBuilder& changes) {
     const MqttMessage message = copy.message();
     is_needed_ = is_needed_ || message.expiry_s || copy.topic == nullptr || copy.is_gone();
-    if (context_.ages.is_expired(message) || (copy.is_gone() && is_deleted(copy))) {
+    if (context_.ages.is_expiry_proven(message) || (copy.is_gone() && is_deleted(copy))) {
         changes.add(context_.wall_ms(), as_bytes(name), std::nullopt);
     } else if (copy.topic == nullptr && mesh_.topic_of(name).exists() &&
                copy.packed.size() < limits::kMaxBatchBytes / 2) {

@@ -122,7 +122,7 @@ void ShareReader::restart() {
 bool ShareReader::offer(const MqttMessage& message, const RecordPlace& place, bool /*is_backlog*/) {
     Slot& slot = slots_[slot_of_offset(place.offset)];
     if (slot.state != State::reading || place.is_before(slot.floor) || !matches(filter_, message.topic)) return true;
-    if (context_.ages.is_expired(message) || relay_.has_overtaken(message, place)) return true;
+    if (context_.ages.skips_expired(message) || relay_.has_overtaken(message, place)) return true;
     if (is_holding() || returned_ > 0 || unsettled_.size() >= kMaxUnsettled) return false;
     const auto outcome = directory_.offer(share_, message, {number(), place});
     if (outcome == ShareMember::Outcome::refused) {
