@@ -3,6 +3,7 @@
 #include "schema/mqtt/layout_record.h"
 #include "schema/mqtt/session_record.h"
 #include "schema/topics/mqtt_topics.h"
+#include "schema/util/printable.h"
 
 namespace sedge::sim {
 namespace {
@@ -46,10 +47,12 @@ std::string content_of(const LoggedRecord& record) {
 }  // namespace
 
 void note_mqtt_logs(SiteWorld& world) {
-    for (const std::string topic : kMessageTopics) {
+    std::vector<std::string> topics(kMessageTopics.begin(), kMessageTopics.end());
+    topics.emplace_back(kMqttRetainedTopic);
+    for (const std::string& topic : topics) {
         for (const LoggedRecord& each : world.read_all(topic)) {
             std::string line = topic + "/" + std::to_string(each.partition) + "@" + std::to_string(each.offset) + " " +
-                               each.key + " " + each.value;
+                               each.key + " " + printable(each.value);
             for (const auto& [name, value] : each.headers) line += name == "mqtt.qos" ? "" : " " + name;
             world.time.note(line);
         }

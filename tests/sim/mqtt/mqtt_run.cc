@@ -114,6 +114,7 @@ void MqttRun::list_logs() {
     for (ModelWatcher& watcher : watchers_) watcher.leave();
     for (ModelNewcomer& newcomer : newcomers_) newcomer.leave();
     for (ModelProgram& program : programs_) program.set_paused(true);
+    world_.pass(kMqttSettleMs);  // open transactions hide the records behind them
     note_mqtt_logs(world_);
 }
 
