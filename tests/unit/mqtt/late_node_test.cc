@@ -128,6 +128,48 @@ TEST_CASE("QoS 0 behind an open transaction belongs to the backlog", "[late_node
     CHECK(ScriptedClient(world, lasting_connect("s")).take(1) == Texts{"owed"});
 }
 
+TEST_CASE("a new subscriber gets no retained message that a record behind an open transaction has replaced",
+          "[late_node]") {
+    MqttWorld world(4, 3);
+    ScriptedClient publisher(world, lasting_connect("p"));
+    publisher.publish("t/a", "replaced", kQos1, true);
+    publisher.publish("t/b", "unchanged", kQos1, true);
+    open_transaction(world, "mqtt", 20'000);
+    publisher.publish("t/a", "last", kQos1, true);
+    world.pass(GENERATE(0U, 8'000U));
+    ScriptedClient newcomer(world, clean_connect(""), 2);
+    newcomer.subscribe({"t/#", kQos1});
+    CHECK(newcomer.take(1) == Texts{"unchanged"});
+    CHECK(newcomer.take(1) == Texts{"last"});
+}
+
+TEST_CASE("a retained message does not follow its successor, when a seam makes the reader pass the cut",
+          "[late_node]") {
+    MqttWorld world(4, 3);
+    ScriptedClient publisher(world, lasting_connect("p"));
+    publisher.publish("t/a", "1", kQos1, true);
+    world.pass(1'000);
+    // The search for retained records gets its response late, and that response is old. The copies come later still.
+    bool is_subscribed = false;
+    const std::uint64_t until_us = world.time.clock.now_us() + 9'000'000;
+    world.around.response_delay_us = [&](std::size_t node, const RequestBody& body) -> std::uint64_t {
+        const auto* fetch = std::get_if<FetchRequest>(&body);
+        if (node != 2 || fetch == nullptr || world.time.clock.now_us() >= until_us) return 0;
+        if (fetch->topic == kMqttRetainedTopic) return is_subscribed ? 20'000'000 : 0;
+        return fetch->topic == "mqtt" && fetch->max_wait_ms == 500 ? until_us - world.time.clock.now_us() : 0;
+    };
+    ScriptedClient newcomer(world, clean_connect(""), 2);
+    newcomer.subscribe({"t/#", kQos1});
+    is_subscribed = true;
+    world.pass(2'500);
+    publisher.publish("t/a", "2", kQos1, true);
+    REQUIRE(world.ask(AddMqttRuleRequest{"other/#", "moved"}).error() == nullptr);
+    world.pass(10'000);
+    const Texts got = newcomer.take(1);
+    REQUIRE(!got.empty());
+    CHECK(got.back() == "2");
+}
+
 TEST_CASE("health hears of QoS 0 that a relayed message has overtaken, and of nothing else", "[late_node]") {
     const bool is_held_up = GENERATE(false, true);
     MqttWorld world(4, 3);

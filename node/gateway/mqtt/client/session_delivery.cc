@@ -76,7 +76,7 @@ bool SessionDelivery::offer(const MqttMessage& message, const RecordPlace& place
     if (!core_.rights->allows(Operation::read, place.feed->name(), message.record.key)) return true;
     if (!window_.has_capacity(terms->qos)) return false;
     has_changed_ = window_.send(message, *terms, {0, place}) || has_changed_;
-    subscriptions_.on_sent(message);
+    subscriptions_.on_sent(message, place);
     return true;
 }
 
@@ -218,7 +218,7 @@ bool SessionDelivery::send_retained(const SubscriptionSet::Scan& scan, std::size
     while (const auto message = core_.services.retained.next(filter, from, steps, scan.cut->horizon())) {
         const DeliveryTerms terms = terms_of_one(subscription, *message, true);
         const bool is_own = subscription.no_local && message->no_local_id == core_.client_id();
-        if (!is_own && may_read_retained(*message) && !subscriptions_.has_sent(scan, *message)) {
+        if (!is_own && may_read_retained(*message) && !subscriptions_.leaves_out(scan, *message)) {
             if (!window_.has_capacity(terms.qos) || window_.retained_name_bytes() > kMaxRetainedNameBytesInFlight) {
                 subscriptions_.advance_scan(std::string(message->topic));
                 return false;

@@ -328,6 +328,7 @@ void SubscriptionSet::remove_scan(const Subscriptions::value_type& subscription)
     if (reader_ && found->second == scans_.begin()) reader_->hold_at(nullptr);
     scans_.erase(found->second);
     scan_index_.erase(found);
+    if (scans_.empty()) overtaking_.reset();
 }
 
 void SubscriptionSet::scan_after_outage() {
@@ -350,7 +351,9 @@ void SubscriptionSet::scan_after_outage() {
 // Scans without a cut share one. During an outage it takes the messages that the node has.
 SubscriptionSet::Scan* SubscriptionSet::next_scan() {
     SessionServices& services = core_.services;
-    if (early_scans_) early_scans_->poll(core_.task);
+    if (early_scans_) {
+        for (const std::string& name : early_scans_->poll(core_.task, services.retained)) scan_again_from(name);
+    }
     if (outage_scans_ && reader()->is_fitted()) scan_after_outage();
     if (scans_.empty()) return nullptr;
     if (scans_.front().cut) return &scans_.front();
@@ -388,6 +391,24 @@ const std::vector<TopicOffsets>* SubscriptionSet::place_of(const Scan& scan) {
     if (!early_scans_) early_scans_ = std::make_unique<EarlyScans>();
     early_scans_->add(filter, scan.cut, *stable);
     return stable;
+}
+
+void SubscriptionSet::on_sent(const MqttMessage& message, const RecordPlace& place) {
+    if (!message.retain) return;
+    if (outage_scans_) outage_scans_->on_sent(message);
+    if (place.feed == nullptr || scans_.empty() || !scans_.front().cut || place.is_before(scans_.front().cut->ends()))
+        return;
+    if (!overtaking_) overtaking_ = std::make_unique<decltype(overtaking_)::element_type>();
+    overtaking_->insert_or_assign(std::string(message.topic), place);
+}
+
+bool SubscriptionSet::leaves_out(const Scan& scan, const MqttMessage& message) {
+    if (overtaking_) {
+        const auto later = overtaking_->find(message.topic);
+        if (later != overtaking_->end() && !later->second.is_before(scan.cut->ends())) return true;
+    }
+    return (scan.follows_outage && outage_scans_->has_sent(message)) ||
+           (early_scans_ && early_scans_->defers(scan.subscription->first, message.topic, core_.services.retained));
 }
 
 void SubscriptionSet::advance_scan(std::optional<std::string> from) {

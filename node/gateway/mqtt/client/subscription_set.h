@@ -67,12 +67,10 @@ class SubscriptionSet {
     bool must_wait_at(const MqttMessage& message, const RecordPlace& place) const {
         return early_scans_ && message.retain && early_scans_->must_wait_at(place);
     }
-    void on_sent(const MqttMessage& message) {
-        if (outage_scans_ && message.retain) outage_scans_->on_sent(message);
-    }
-    bool has_sent(const Scan& scan, const MqttMessage& message) const {
-        return scan.follows_outage && outage_scans_->has_sent(message);
-    }
+    // A relayed or a retained message has no place.
+    void on_sent(const MqttMessage& message, const RecordPlace& place = {});
+    // Whether the scan must not send this retained message.
+    bool leaves_out(const Scan& scan, const MqttMessage& message);
     bool has_scans() const { return !scans_.empty(); }
     // Notes how far next_scan() has come. Nothing ends it.
     void advance_scan(std::optional<std::string> from);
@@ -116,6 +114,8 @@ class SubscriptionSet {
     ScanIndex scan_index_;
     std::unique_ptr<EarlyScans> early_scans_;
     std::unique_ptr<OutageScans> outage_scans_;
+    // The retained records that were sent from behind a scan's cut, because all cursors had to reach a seam.
+    std::unique_ptr<std::map<std::string, RecordPlace, std::less<>>> overtaking_;
     std::set<std::string, std::less<>> changed_;  // filters, since the last store_into()
     std::size_t bytes_ = 0;
     std::uint32_t no_locals_ = 0;

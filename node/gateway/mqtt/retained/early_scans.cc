@@ -1,6 +1,7 @@
 #include "node/gateway/mqtt/retained/early_scans.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace sedge::gateway::mqtt {
 
@@ -9,10 +10,23 @@ void EarlyScans::add(const std::string& filter, const std::shared_ptr<RetainedCu
     if (!scans_.contains(filter)) scans_.emplace(filter, HeldBack{cut, stable_ends, cut->ends()});
 }
 
-void EarlyScans::poll(EngineTask& task) {
+bool EarlyScans::defers(const std::string& filter, std::string_view name, const RetainedStore& store) {
+    const auto found = scans_.find(filter);
+    if (found == scans_.end() || !found->second.cut || !store.is_in_doubt(name)) return false;
+    found->second.deferred.emplace(name);
+    return true;
+}
+
+std::vector<std::string> EarlyScans::poll(EngineTask& task, const RetainedStore& store) {
+    std::vector<std::string> owed;
     for (auto& [filter, held] : scans_) {
-        if (held.cut && held.cut->is_done(task)) held.cut.reset();
+        if (!held.cut || !held.cut->is_done(task)) continue;
+        held.cut.reset();
+        for (const std::string& name : std::exchange(held.deferred, {})) {
+            if (!store.lies_behind(name, held.from)) owed.push_back(name);
+        }
     }
+    return owed;
 }
 
 bool EarlyScans::must_wait_at(const RecordPlace& place) const {

@@ -2,11 +2,13 @@
 // cuts. Pure.
 //
 // Of the records that the transaction has held back, they get only those that are retained messages when all are read.
-// Any other one may be older than what they have got.
+// Any other one may be older than what they have got. A message that such a record may have replaced waits for the
+// transaction too.
 #pragma once
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -20,8 +22,11 @@ class EarlyScans {
     void add(const std::string& filter, const std::shared_ptr<RetainedCut>& cut,
              const std::vector<TopicOffsets>& stable_ends);
     void remove(const std::string& filter) { scans_.erase(filter); }
-    // Lets go of the cuts that are done. The task is woken for the others.
-    void poll(EngineTask& task);
+    // Whether the scan must leave this MQTT topic out for now.
+    bool defers(const std::string& filter, std::string_view name, const RetainedStore& store);
+    // Lets go of the cuts that are done. The task is woken for the others. Returns the deferred MQTT topics whose
+    // messages no record will bring.
+    std::vector<std::string> poll(EngineTask& task, const RetainedStore& store);
 
     // Whether hides() cannot tell yet for a retained record.
     bool must_wait_at(const RecordPlace& place) const;
@@ -32,6 +37,7 @@ class EarlyScans {
     struct HeldBack {
         std::shared_ptr<RetainedCut> cut;
         std::vector<TopicOffsets> from, to;
+        std::set<std::string> deferred{};
 
         bool has(const RecordPlace& place) const { return place.is_before(to) && !place.is_before(from); }
     };

@@ -39,8 +39,10 @@ void RetainedKeeper::add_copies(BatchBuilder& batch) {
         const RetainedValue& value = uncopied.value;
         const auto topic = logs_.topics().find(value.topic->name());
         if (topic == logs_.topics().end() || value.place.partition >= topic->second.logs.size()) continue;
-        if (!topic->second.logs[value.place.partition].has_settled(value.place.point.offset)) continue;
-        if (!context_.is_due(uncopied.due_ms)) continue;
+        RetainedLog& log = topic->second.logs[value.place.partition];
+        if (!log.has_settled(value.place.point.offset) || !context_.is_due(uncopied.due_ms)) continue;
+        // The present copy may be that of an acknowledged record behind an open transaction.
+        if (store_.is_in_doubt(name) && !log.has_read_all_of(uncopied.due_ms)) continue;
         if (!batch.empty() && batch.size_bytes() + value.packed.size() > kKeeperBatchBytes) return;
         RetainedCopy(value.message().record, value.topic->name(), value.id_tag, value.place).add_to(batch);
     }

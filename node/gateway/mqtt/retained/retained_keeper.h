@@ -12,7 +12,7 @@ namespace sedge::gateway::mqtt {
 
 class RetainedKeeper {
   public:
-    RetainedKeeper(EngineContext& context, MeshView& mesh, RetainedStore& store, const RetainedLogs& logs)
+    RetainedKeeper(EngineContext& context, MeshView& mesh, RetainedStore& store, RetainedLogs& logs)
         : context_(context), mesh_(mesh), store_(store), logs_(logs), call_(context.channel) {}
 
     void poll();
@@ -27,7 +27,7 @@ class RetainedKeeper {
     EngineContext& context_;
     MeshView& mesh_;
     RetainedStore& store_;
-    const RetainedLogs& logs_;
+    RetainedLogs& logs_;
     RequestChannel::Call call_;
     Retry retry_;
     std::map<std::string_view, std::uint64_t> behind_since_ms_;  // of the topics' checkpoints

@@ -71,10 +71,20 @@ std::optional<LogPoint> RetainedLog::review_goals() {
     return open;
 }
 
+bool RetainedLog::has_read_all_of(std::uint64_t time_ms) {
+    if (whole_ms_ != 0 && whole_ms_ >= time_ms) return true;
+    if (is_waiting_long_ && asked_ms_ < time_ms && call_.is_pending()) {
+        call_.cancel();
+        settled_to_ = 0;
+        parts_.context.is_due(parts_.context.now_ms() + 1);
+    }
+    return false;
+}
+
 void RetainedLog::move_to(LogPoint point) {
     base_ = next_ = {point.epoch, std::max(point.offset, own_start())};
     checked_epoch_ = 0;
-    settled_to_ = ended_at_changes_ = 0;
+    settled_to_ = ended_at_changes_ = whole_ms_ = 0;
     step_ = Step::reading;
     call_.cancel();
     held_.reset();
@@ -162,6 +172,7 @@ void RetainedLog::find_beginning() {
 void RetainedLog::fetch(std::optional<LogPoint> goal) {
     is_waiting_long_ = !goal && settled_to_ > next_.offset;
     asked_at_changes_ = parts_.store.changes();
+    asked_ms_ = parts_.context.now_ms();
     const std::uint32_t wait_ms = is_waiting_long_ ? kFollowWaitMs : kGoalWaitMs;
     call_.start(fetch_of(topic_.name(), PartitionIndex{partition_}, Offset{next_.offset}, kRetainedFetchBytes, wait_ms),
                 [this, end = goal.value_or(LogPoint()).offset](const Reply& reply) { on_fetched(reply, end); });
@@ -178,11 +189,12 @@ void RetainedLog::on_fetched(const Reply& reply, std::uint64_t wanted_end) {
     retry_.on_success();
     if (next_.epoch != 0 && chunk->first_epoch() > std::max(next_.epoch, checked_epoch_))
         return check_history(next_.offset, chunk->first_epoch());
-    if (response == nullptr) return hold(std::move(*chunk), false);
+    if (response == nullptr) return hold(std::move(*chunk), false, false);
     start_ = response->start.value;
     if (chunk->end() == next_.offset && response->end.value < wanted_end) return check_history(wanted_end, 0);
     const bool is_at_end = chunk->end() >= response->stable_end.value_or(response->high_watermark).value;
-    hold(std::move(*chunk), is_at_end);
+    const bool is_whole = chunk->end() >= response->high_watermark.value;
+    hold(std::move(*chunk), is_at_end, is_whole);
 }
 
 // Beyond next_ it finds only where the log ends.
@@ -219,8 +231,8 @@ bool RetainedLog::counts(const ChunkRecord& record) const {
 
 // Seams order the records of different logs. The first records of a topic may come from a restore, and a program may
 // know a rule before this node does.
-void RetainedLog::hold(RecordChunk chunk, bool is_at_end) {
-    held_ = std::make_unique<Held>(Held{std::move(chunk), is_at_end});
+void RetainedLog::hold(RecordChunk chunk, bool is_at_end, bool is_whole) {
+    held_ = std::make_unique<Held>(Held{std::move(chunk), is_at_end, is_whole});
     bool has_foreign = false;
     for (const ChunkRecord& record : held_->chunk.records_from(0)) {
         const bool is_foreign = &parts_.mesh.topic_of(record.message.topic) != &topic_, is_retained = counts(record);
@@ -271,6 +283,7 @@ void RetainedLog::release() {
     }
     next_ = {std::max(next_.epoch, chunk.last_epoch()), chunk.end()};
     furthest_ = std::max(furthest_, chunk.end());
+    if (held->is_whole) whole_ms_ = asked_ms_;
     if (!held->is_at_end) return;
     settled_to_ = next_.offset + 1;
     ended_at_changes_ = asked_at_changes_;

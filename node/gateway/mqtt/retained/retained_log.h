@@ -48,6 +48,8 @@ class RetainedLog {
     RetainedCheckpoint::Log read_to() const { return {next_, counts_from_}; }
     // Whether it has read from this offset to the partition's end, and still can.
     bool has_settled(std::uint64_t offset) const { return offset < settled_to_ && !retry_.stall(); }
+    // Whether it has read all that the partition had at this time, also behind open transactions. If not, it looks.
+    bool has_read_all_of(std::uint64_t time_ms);
     // The partition has deleted the records below this offset.
     std::uint64_t start() const { return start_; }
 
@@ -64,7 +66,8 @@ class RetainedLog {
     // A chunk that waits until the node knows what its records mean.
     struct Held {
         RecordChunk chunk;
-        bool is_at_end = false, has_retained = false, needs_lookup = false, needs_rules = false;
+        bool is_at_end = false, is_whole = false;  // at the stable end; at the high watermark
+        bool has_retained = false, needs_lookup = false, needs_rules = false;
         std::uint32_t lookup = 0;
         std::optional<LogTail::SyncTicket> seams{};
         std::optional<Routes::Rules> rules{};
@@ -81,7 +84,7 @@ class RetainedLog {
     void check_history(std::uint64_t end, std::uint32_t epoch);
     void on_checked();
     bool counts(const ChunkRecord& record) const;
-    void hold(RecordChunk chunk, bool is_at_end);
+    void hold(RecordChunk chunk, bool is_at_end, bool is_whole);
     bool may_release();
     void release();
 
@@ -103,6 +106,8 @@ class RetainedLog {
     std::uint64_t pause_until_ms_ = 0;
     // RetainedStore::changes() when the last fetch left, and when the last one left that found the end.
     std::uint64_t asked_at_changes_ = 0, ended_at_changes_ = 0;
+    // When the last fetch left, and the last one that reached the high watermark.
+    std::uint64_t asked_ms_ = 0, whole_ms_ = 0;
     bool follows_end_ = false, is_waiting_long_ = false;
 };
 

@@ -31,6 +31,7 @@ class RetainedLogs {
     bool is_keeper() const;
     // Whether the node knows the seams and the copies, as far as the mesh has any.
     bool is_ready() const;
+    Topics& topics() { return topics_; }
     const Topics& topics() const { return topics_; }
     // No checkpoint is followed while a topic has goals, so the store then sees each record. Requires is_ready().
     void add_goals(const std::vector<TopicOffsets>& ends, Goals& goals);

@@ -306,6 +306,20 @@ std::optional<MqttMessage> RetainedStore::find(std::string_view name) const {
     return found == slots_.end() ? std::nullopt : message_within(found->second, {});
 }
 
+bool RetainedStore::is_in_doubt(std::string_view name) const {
+    const auto found = slots_.find(name);
+    return found != slots_.end() && found->second.uncopied != nullptr &&
+           found->second.copy.place.kind == RetainedPlace::Kind::bound;
+}
+
+bool RetainedStore::lies_behind(std::string_view name, const std::vector<TopicOffsets>& ends) const {
+    const auto found = slots_.find(name);
+    if (found == slots_.end()) return false;
+    const RetainedValue& value = found->second.latest();
+    const RetainedPlace& place = value.place;
+    return place.is_exact() && !value.topic->is_before(ends, place.partition, place.point.offset, place.point.epoch);
+}
+
 const MappedTopic* RetainedStore::holder_of(std::string_view name) const {
     const auto found = slots_.find(name);
     return found == slots_.end() ? nullptr : found->second.shown().topic;

@@ -77,6 +77,10 @@ class RetainedStore {
     // --- For subscribers. A result is valid until the next poll or response, and has not expired. ---
     std::uint64_t changes() const { return changes_; }
     std::optional<MqttMessage> find(std::string_view name) const;
+    // Whether its last copy may be that of a record which the store has not been given yet, and so be the later.
+    bool is_in_doubt(std::string_view name) const;
+    // Whether the message's record is known to lie at or behind these ends.
+    bool lies_behind(std::string_view name, const std::vector<TopicOffsets>& ends) const;
     // The topic that has the message's record; nullptr if that is not known.
     const MappedTopic* holder_of(std::string_view name) const;
     // Looks for the first message that matches the filter and whose topic is not before `from`, and moves `from` there.
