@@ -106,6 +106,7 @@ SEDGE_RELEASED_FIELDS(CreateInvitationRequest, s.name, s.public_key, s.uses, s.l
 SEDGE_RELEASED_FIELDS(CursorHistory, s.mesh_id, s.topic_id, s.partition, s.cursor, s.gap_ms, s.past, s.is_whole);
 SEDGE_RELEASED_FIELDS(InvitationInfo, s.name, s.public_key, s.uses, s.used, s.expires_ms, s.permissions);
 SEDGE_RELEASED_FIELDS(ListUsersResponse, s.users, s.more);
+SEDGE_RELEASED_FIELDS(OriginHistoryResponse, s.cursors, s.relayed, s.has_copies);
 
 #undef SEDGE_RELEASED_FIELDS
 

@@ -71,6 +71,7 @@ struct OriginHistoryResponse {
     std::vector<CursorHistory> cursors{};
     std::vector<CopiedRange> relayed{};  // the sources' records that have come through other meshes
     bool has_copies = false;             // the partition has a cursor of any source
+    std::uint64_t term = 0;  // changes whenever the partition may have lost any of this; 0: the node does not tell
 };
 
 }  // namespace sedge

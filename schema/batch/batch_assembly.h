@@ -57,12 +57,13 @@ struct BatchExtension {
     std::uint64_t owner = 0;  // a hash of the user who has made the step; the receiver sets it
     bool is_partial = false;  // the step's cursor passes records that the receiver does not get
     std::optional<ShippedLines> lines{};
+    // Not 0: the step passes records that the receiver had in this OriginHistoryResponse::term, and holds only in it.
+    std::uint64_t term = 0;
 
     // True if the records were stored in this mesh before they came here. A receiver rejects such an echo.
     bool has_been_in(std::string_view mesh_id) const;
     // True if a link must leave the records out for this receiver. An MQTT broker's id is only the name of a link, so
-    // it
-    // counts only in the mesh that has pulled the records.
+    // it counts only in the mesh that has pulled the records.
     bool is_echo_for(std::string_view receiver) const;
     // The `count` offsets of the batch at its origin; with the source 0 if that is not named.
     CopiedRange range_at_origin(std::uint32_t count) const;

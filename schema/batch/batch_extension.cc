@@ -88,6 +88,7 @@ bool read_extension_field(MsgpackReader& reader, BatchExtension& extension) {
     if (name == "via") return read_via(reader, extension.via);
     if (name == "step") return read_cursor_step(reader, extension.step.emplace());
     if (name == "owner") extension.owner = MsgpackReader(reader).uint().value_or(0);
+    if (name == "term") extension.term = MsgpackReader(reader).uint().value_or(0);
     if (name == "lines") extension.lines = read_shipped_lines(reader);
     if (name == "partial") extension.is_partial = MsgpackReader(reader).boolean().value_or(false);
     return reader.skip();
@@ -174,9 +175,10 @@ BatchExtension extension_of_copy(const BatchExtension& stored, Offset stored_bas
 
 Buffer encode_extension(const BatchExtension& extension) {
     Buffer bytes;
-    const auto& [origin, via, step, owner, is_partial, lines] = extension;
+    const auto& [origin, via, step, owner, is_partial, lines, term] = extension;
     const std::uint32_t fields = (lines ? 1U : 0U) + (is_partial ? 1U : 0U) + (origin ? 1U : 0U) +
-                                 (via.empty() ? 0U : 1U) + (step ? 1U : 0U) + (owner != 0 ? 1U : 0U);
+                                 (via.empty() ? 0U : 1U) + (step ? 1U : 0U) + (owner != 0 ? 1U : 0U) +
+                                 (term != 0 ? 1U : 0U);
     if (fields == 0) return bytes;
     MsgpackWriter writer(bytes);
     writer.map(fields);
@@ -213,6 +215,10 @@ Buffer encode_extension(const BatchExtension& extension) {
         writer.str("partial");
         writer.boolean(true);
     }
+    if (term != 0) {
+        writer.str("term");
+        writer.uint(term);
+    }
     if (lines) {
         const auto& [source, generation, first, end] = lines->bytes;
         writer.str("lines");
@@ -225,7 +231,7 @@ Buffer encode_extension(const BatchExtension& extension) {
 }
 
 Status check_extension(const BatchExtension& extension) {
-    const auto& [origin, via, step, owner, is_partial, lines] = extension;
+    const auto& [origin, via, step, owner, is_partial, lines, term] = extension;
     if (via.size() + 2 > limits::kMaxCopyHops)
         return bad_extension("a record can be copied through at most " + std::to_string(limits::kMaxCopyHops) +
                              " meshes");

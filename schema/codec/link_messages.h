@@ -194,7 +194,7 @@ inline constexpr auto kFields<CursorHistory> =
 template <>
 inline constexpr auto kFields<OriginHistoryResponse> =
     Table{required("cursors", &OriginHistoryResponse::cursors), optional("relayed", &OriginHistoryResponse::relayed),
-          optional("has_copies", &OriginHistoryResponse::has_copies)};
+          optional("has_copies", &OriginHistoryResponse::has_copies), optional("term", &OriginHistoryResponse::term)};
 
 template <>
 inline constexpr auto kFields<WatchTopicsRequest> =

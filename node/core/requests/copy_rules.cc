@@ -25,6 +25,10 @@ bool may_be_copy(ByteView batch) {
            load_le<std::uint32_t>(batch, batch_layout::kExtensionSizeAt) != 0;
 }
 
+std::uint64_t history_term(const Partition& partition, Epoch epoch) {
+    return (source_tag(partition.id.topic, {}) + (std::uint64_t{epoch.value} << 1U)) | 1U;
+}
+
 Status check_cursor_owner(const Partition& partition, const CursorStep& step, const RequestStamp& sender) {
     const std::uint64_t owner = cursor_owner_of(partition, step);
     if (owner == 0 || sender.user == 0 || owner == sender.user || sender.manages) return {};

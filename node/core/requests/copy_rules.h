@@ -15,6 +15,8 @@ namespace sedge::node {
 // Without parsing it: false if the batch cannot have a cursor step.
 bool may_be_copy(ByteView batch);
 
+// See OriginHistoryResponse::term. `epoch` is the one in which the leader appends.
+std::uint64_t history_term(const Partition& partition, Epoch epoch);
 // not_authorized if the step's cursor belongs to another user.
 Status check_cursor_owner(const Partition& partition, const CursorStep& step, const RequestStamp& sender);
 // out_of_order_sequence if the partition has some of the batch's records through another cursor or another mesh.

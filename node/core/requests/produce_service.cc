@@ -294,6 +294,11 @@ std::optional<Status> ProduceService::compare_cursor(const Call& call, const Top
             return Status{};
         }
         if (cursor != step.from) return reject_by_log(call, partition, cursor_differs(cursor, step.from));
+        if (const std::uint64_t term = batch.extension.term;
+            term != 0 && term != history_term(partition, appender_.append_epoch(partition)))
+            return reject_by_log(call, partition,
+                                 {ErrorCode::out_of_order_sequence,
+                                  "the partition may have lost records that the step passes; read its history again"});
         if (Status status = check_not_received(partition, batch, sender); !status.ok())
             return reject_by_log(call, partition, std::move(status));
     }
@@ -335,7 +340,9 @@ Result<OriginHistoryResponse> ProduceService::origin_history(const RequestStamp&
                                                              const OriginHistoryRequest& request) const {
     const auto log = committed_log(request.topic, request.partition);
     if (!log.ok()) return log.status();
-    return history_for(**log, request, cursor_user(sender));
+    OriginHistoryResponse history = history_for(**log, request, cursor_user(sender));
+    history.term = history_term(**log, appender_.append_epoch(**log));
+    return history;
 }
 
 Status ProduceService::produce_with_time(const Call& call, Topic& topic, Partition& partition, ByteView checked_batch) {

@@ -272,6 +272,7 @@ void PartitionCopy::resume_at(const ReadPosition& position) {
     position_ = position;
     track_ = CursorTrack(position);
     if (const CursorHistory* known = history_.cursor_at(name(), position)) attach(known->topic_id);
+    relies_on_history_ = position.next != track_.head().next && !history_.epochs_of(name().tag()).empty();
     if (missed_before > missed_) deletes_.forget();
     skipped_ = 0;
     dropped_ = {};

@@ -9,6 +9,7 @@
 //    counted in missed_.
 //  - After any failure the copy continues from what the receiver has. Responses to earlier requests are then ignored:
 //    they belong to an earlier round.
+//  - A step that passes records because the receiver has them names the term in which it had them.
 //  - The copy reads only from a position that it has found in the source's present log. It looks again when the leader
 //    changes, and before it uses a batch of a new epoch.
 #pragma once
@@ -167,7 +168,8 @@ class PartitionCopy {
     std::uint64_t missed_ = 0;
     std::uint64_t skipped_ = 0;  // offsets since the head that held nothing to copy
     std::uint64_t skipped_since_ms_ = 0;
-    bool must_step_ = false;  // the receiver should learn the position soon, also without records
+    bool relies_on_history_ = false;  // since the head, it has passed records because the receiver had them
+    bool must_step_ = false;          // the receiver should learn the position soon, also without records
     std::uint64_t gap_ms_ = 0;
     MissedDeletes deletes_;
     bool has_caught_up_ = false;  // lately, so that fetched records are new

@@ -111,6 +111,7 @@ std::optional<Piece> PartitionCopy::take_piece(std::uint64_t now_ms, std::uint64
     position_ = {piece->next, std::max(position_.last_epoch, piece->header.epoch)};
     std::optional<Piece> sealed;
     if (!verdict.is_wanted) {
+        relies_on_history_ = true;
         const CursorHistory* reached = track_.id() ? nullptr : history_.cursor_at(name(), position_);
         if (reached != nullptr) {
             track_ = CursorTrack({reached->cursor.next, reached->cursor.last_epoch});
@@ -181,7 +182,9 @@ Piece PartitionCopy::seal(const BatchPiece& cut_records, bool may_leave_gaps) {
     // In a compacted topic, older records from a second route would replace newer ones.
     extension.is_partial = !keys.empty() || (start_floor_ > Offset{} && !pair_->is_source_compacted);
     extension.lines = lines_of(cut_records, *pair_, route_.source.mesh_id);
+    extension.term = relies_on_history_ ? history_.term() : 0;
     track_.on_step(to);
+    relies_on_history_ = false;
     skipped_ = 0;
     must_step_ = false;
     ++pieces_in_flight_;

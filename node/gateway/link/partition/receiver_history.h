@@ -27,6 +27,10 @@ class ReceiverHistory {
     // Of a receiver of release 0.2, whose cursors have no past.
     explicit ReceiverHistory(const OriginCursorsResponse& response);
 
+    // Forgets the cursors of this topic that links with other key filters move. They have passed what this link wants.
+    void keep_to_mark(const TopicId& topic, PartitionIndex partition, std::uint32_t mark);
+
+    std::uint64_t term() const { return response_.term; }
     // By rising epoch, each with the furthest end that any cursor has.
     std::vector<EpochEnd> epochs_of(std::uint64_t source) const;
     bool is_whole(std::uint64_t source) const;
