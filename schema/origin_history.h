@@ -2,6 +2,7 @@
 //
 // An epoch and an offset name one record of a partition, also when its disk is cloned or put back. Each such fork is
 // copied under a cursor of its own. Its id is the topic's with other last bytes, so all forks have one source_tag().
+// The four bytes between those two parts keep apart the cursors of links with different key filters.
 #pragma once
 
 #include <cstddef>
@@ -26,6 +27,19 @@ constexpr std::uint64_t source_tag(const TopicId& topic, PartitionIndex partitio
     for (std::size_t i = 0; i < sizeof tag; ++i) tag = tag << 8U | topic.bytes[i];
     tag += partition.value;
     return tag == 0 ? 1 : tag;
+}
+
+// The id of the cursors of a link with this LinkMemory::cursor_mark.
+constexpr TopicId with_cursor_mark(TopicId topic, std::uint32_t mark) {
+    for (std::size_t i = 0; i < sizeof mark; ++i) topic.bytes[8 + i] ^= static_cast<std::uint8_t>(mark >> 8 * i);
+    return topic;
+}
+
+// Equal for two cursors of one source if their links have the same mark.
+constexpr std::uint32_t marked_bits(const TopicId& cursor) {
+    std::uint32_t bits = 0;
+    for (std::size_t i = 0; i < sizeof bits; ++i) bits |= std::uint32_t{cursor.bytes[8 + i]} << 8 * i;
+    return bits;
 }
 
 // The records that a leader of `epoch` has written below `end` are copied, skipped on purpose, or missed.

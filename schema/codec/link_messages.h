@@ -43,7 +43,8 @@ inline constexpr auto kFields<LinkMemory> = Table{optional("mesh_id", &LinkMemor
                                                   optional("subscribed_as", &LinkMemory::subscribed_as),
                                                   optional("push_starts", &LinkMemory::push_starts),
                                                   optional("pull_starts", &LinkMemory::pull_starts),
-                                                  optional("far_id", &LinkMemory::far_id)};
+                                                  optional("far_id", &LinkMemory::far_id),
+                                                  optional("cursor_mark", &LinkMemory::cursor_mark)};
 
 template <>
 inline constexpr auto kFields<NoteLinkRequest> =

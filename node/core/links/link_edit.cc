@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "schema/batch/batch_assembly.h"
+#include "schema/batch/crc32c.h"
 #include "schema/util/printable.h"
 
 namespace sedge::node {
@@ -15,7 +17,8 @@ bool may_share_topics(const std::vector<std::string>& one, const std::vector<std
     return has_match_in(one, other) || has_match_in(other, one);
 }
 
-// The receiver has one cursor for a source partition, so each of two such links would pass the other's records.
+// Kafka and a receiver of release 0.3 have one cursor for a source partition, so each of two such links would pass the
+// other's records.
 Status check_shared_cursors(const LinkDefinition& link, const LinkRegister& value) {
     for (const StoredLink& each : value.links) {
         const LinkDefinition& other = each.definition;
@@ -35,6 +38,13 @@ Status check_shared_cursors(const LinkDefinition& link, const LinkRegister& valu
                     "would skip records of the other; give one link all key filters, or use --as"};
     }
     return {};
+}
+
+std::uint32_t cursor_mark_for(const LinkDefinition& link) {
+    if (link.keys.empty() || link.memory.mesh_id.empty() || remote_kind_of(link) != RemoteKind::sedge) return 0;
+    std::vector<std::string> filters = link.keys;
+    std::ranges::sort(filters);
+    return crc32c(as_bytes(joined_filters(filters))) | 1U;
 }
 
 bool is_invited(const StoredLink& link) {
@@ -99,6 +109,7 @@ Result<LinkResponse> put_link(const LinkEdit& edit, const LinkKeyring& keyring, 
     LinkMemory& memory = link.definition.memory;
     const auto inherited = value.inherited.find(edit.name);
     if (inherited != value.inherited.end() && inherited->second.mesh_id == memory.mesh_id) memory = inherited->second;
+    memory.cursor_mark = cursor_mark_for(link.definition);
     const StoredLink* old = value.find(edit.name);
     if (old != nullptr) {
         link.definition.created_ms = old->definition.created_ms;

@@ -40,6 +40,31 @@ def test_a_second_route_brings_the_keys_that_a_filter_has_passed(new_node, site,
     assert values_of(hub, "t") == [b"alarm/1", b"alarm/2", b"heat/1", b"heat/2"]
 
 
+def test_a_push_and_a_pull_with_other_filters_skip_nothing_of_each_other(site, hub):
+    produce(site, *keyed("heat/1", "alarm/1", "door/1"))
+    create_link(site, "up", hub, "--push", "t", "--key", "alarm/#", "--key", "door/#")
+    wait_caught_up(site, "up")
+    create_link(hub, "down", site, "--pull", "t", "--key", "heat/#", "--key", "door/#")
+    wait_caught_up(hub, "down")
+    assert values_of(hub, "t") == [b"alarm/1", b"door/1", b"heat/1"]
+
+    for key in ("alarm/2", "heat/2", "alarm/3"):
+        produce(site, *keyed(key))
+        wait_until(lambda key=key: key.encode() in values_of(hub, "t"), key)
+    assert len(values_of(hub, "t")) == 6
+    assert Sedge(hub).json("cluster", "health")["healthy"]
+
+
+def test_a_changed_filter_does_not_go_back(site, hub):
+    produce(site, *keyed("heat/1", "alarm/1"))
+    create_link(site, "up", hub, "--push", "t", "--key", "alarm/#")
+    wait_caught_up(site, "up")
+    create_link(site, "up", hub, "--push", "t", "--key", "heat/#", "--replace")
+    produce(site, *keyed("heat/2"))
+    wait_until(lambda: b"heat/2" in values_of(hub, "t"), "the new record")
+    assert values_of(hub, "t") == [b"alarm/1", b"heat/2"]
+
+
 def test_two_filters_cannot_share_a_cursor_under_two_addresses(site, hub):
     produce(site, *keyed("heat/1", "alarm/1"))
     create_link(site, "alarms", hub, "--push", "t", "--key", "alarm/#")

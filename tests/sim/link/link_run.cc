@@ -341,6 +341,7 @@ std::span<const std::string_view> link_marks() {
                                          "chains",
                                          "two routes to one hub",
                                          "two links to one hub",
+                                         "a push and a pull of one topic",
                                          "sites from one image",
                                          "links from the end",
                                          "silent lines",

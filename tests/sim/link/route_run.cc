@@ -42,7 +42,9 @@ class RouteRun {
 
     Site& add_site(const std::string& name, const MeshBackup* image = nullptr);
     void draw_topology();
-    Edge& add_edge(Site& from, Site& to);
+    Edge& add_edge(Site& from, Site& to) { return add_edge(from, to, !random_.one_in(3)); }
+    Edge& add_edge(Site& from, Site& to, bool pushes);
+    void draw_filter(Edge& edge);
     void draw_options(Edge& edge);
     void create(Edge& edge);
     void write();
@@ -90,7 +92,7 @@ Site& RouteRun::add_site(const std::string& name, const MeshBackup* image) {
 void RouteRun::draw_topology() {
     Site& site = *writers_.emplace_back(&add_site("edge"));
     Site& hub = *receivers_.emplace_back(&add_site("centre"));
-    const std::uint64_t kind = random_.below(6);
+    const std::uint64_t kind = random_.below(7);
     if (kind == 0) {
         time_.mark("sites from one image");
         if (random_.one_in(2)) write();
@@ -98,7 +100,7 @@ void RouteRun::draw_topology() {
         writers_.push_back(&add_site("field", &image));
         for (Written& each : written_) each.homes.emplace("field", kRoutedTopic);
         for (Site* each : writers_) {
-            add_edge(*each, hub);
+            draw_filter(add_edge(*each, hub));
             add_edge(hub, *each);
         }
     } else if (kind == 1) {
@@ -106,6 +108,9 @@ void RouteRun::draw_topology() {
         draw_options(add_edge(site, hub));
         draw_options(add_edge(site, hub));
         edges_.back().link.as = "{link}.{topic}";
+    } else if (kind == 6) {
+        time_.mark("a push and a pull of one topic");
+        for (const bool pushes : {true, false}) draw_filter(add_edge(site, hub, pushes));
     } else {
         time_.mark(kind == 2 ? "chains" : "two routes to one hub");
         Site& region = *receivers_.emplace_back(&add_site("district"));
@@ -120,8 +125,7 @@ void RouteRun::draw_topology() {
 }
 
 // Each mesh numbers its own links, so different links have equal names.
-RouteRun::Edge& RouteRun::add_edge(Site& from, Site& to) {
-    const bool pushes = !random_.one_in(3);
+RouteRun::Edge& RouteRun::add_edge(Site& from, Site& to, bool pushes) {
     const auto has_same_owner = [&](const Edge& each) { return &each.owner() == (pushes ? &from : &to); };
     LinkDefinition link{"link" + std::to_string(std::ranges::count_if(edges_, has_same_owner)),
                         {(pushes ? to : from).name() + ":1"}};
@@ -130,8 +134,12 @@ RouteRun::Edge& RouteRun::add_edge(Site& from, Site& to) {
     return edges_.emplace_back(Edge{&from, &to, link});
 }
 
-void RouteRun::draw_options(Edge& edge) {
+void RouteRun::draw_filter(Edge& edge) {
     if (random_.one_in(2)) edge.link.keys = {std::array{"alarm/#", "+/1", "temp/0"}.at(random_.index(3))};
+}
+
+void RouteRun::draw_options(Edge& edge) {
+    draw_filter(edge);
     edge.link.from_end = !edge.link.push.empty() && random_.one_in(4);
 }
 

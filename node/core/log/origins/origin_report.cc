@@ -48,13 +48,13 @@ std::optional<std::string> clone_problem_text(Now now, const Partition& partitio
         for (const auto& [epoch, end] : each.cursor.past)
             meshes_at.insert({{tag_of(each), epoch, end}, each.cursor.mesh_id});
     }
-    std::map<std::pair<std::string_view, std::uint64_t>, std::vector<const History*>> moving;
+    std::map<std::tuple<std::string_view, std::uint64_t, std::uint32_t>, std::vector<const History*>> moving;
     for (const History& each : all) {
         const auto [first, last] =
             meshes_at.equal_range({tag_of(each), each.cursor.cursor.last_epoch, each.cursor.cursor.next});
         const auto is_heir = [&](const auto& other) { return other.second != each.cursor.mesh_id; };
         if (is_recent_copy(now, each.position.moved_ms) && std::none_of(first, last, is_heir))
-            moving[{each.cursor.mesh_id, tag_of(each)}].push_back(&each);
+            moving[{each.cursor.mesh_id, tag_of(each), marked_bits(each.cursor.topic_id)}].push_back(&each);
     }
     for (auto& [source, forks] : moving) {
         std::ranges::sort(forks, {}, &History::born);
@@ -62,8 +62,8 @@ std::optional<std::string> clone_problem_text(Now now, const Partition& partitio
             return older->position.batch_offset > newer->born;
         };
         if (std::ranges::adjacent_find(forks, outlives) == forks.end()) continue;
-        return "topic '" + std::string(forks.front()->topic) + "' of mesh " + std::string(source.first) +
-               " arrives from " + std::to_string(forks.size()) +
+        return "topic '" + std::string(forks.front()->topic) + "' of mesh " +
+               std::string(forks.front()->cursor.mesh_id) + " arrives from " + std::to_string(forks.size()) +
                " copies of one data directory. Their records all arrive here, but none of them "
                "gets the others' over a link. On all but one, stop the node and run `sedged --data DIR --new-identity`";
     }

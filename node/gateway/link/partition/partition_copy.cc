@@ -105,6 +105,10 @@ void PartitionCopy::on_cursor(const Reply& reply) {
         return;
     }
     asks_old_receiver_ = false;
+    fresh.keep_to_mark(pair_->source_id, index_, route_.cursor_mark());
+    for (const TopicAncestor& each : pair_->source_ancestors) fresh.keep_to_mark(each.id, index_, route_.cursor_mark());
+    // The floor may rest on the history too.
+    if (fresh.term() != history_.term() && (relies_on_history_ || floor_ > position_.next)) is_located_ = false;
     const bool is_unchanged = std::exchange(history_, std::move(fresh)) == history_;
     if (!is_unchanged) writing_.on_success();  // an earlier piece, or another runner, has got through
     audit_ms_ = reply.now_ms + route_.tuning.audit_ms;

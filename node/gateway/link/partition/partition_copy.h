@@ -114,7 +114,9 @@ class PartitionCopy {
     void add_to(LinkTopicStatus& status, std::uint64_t now_ms, std::uint64_t wall_ms) const;
 
   private:
-    SourceName name() const { return {route_.source.mesh_id, pair_->source_id, index_}; }
+    SourceName name() const {
+        return {route_.source.mesh_id, with_cursor_mark(pair_->source_id, route_.cursor_mark()), index_};
+    }
     void locate(std::uint64_t now_ms);
     // False unless the source is Kafka, which may have given the offsets from `fork` on to other records.
     bool begin_generation(std::uint64_t now_ms, const ReadPosition& fork);

@@ -11,7 +11,8 @@ bool is_cursor_of(const CursorHistory& each, std::uint64_t source) {
 }
 
 bool is_cursor_of(const CursorHistory& each, const SourceName& source) {
-    return is_cursor_of(each, source.tag()) && each.mesh_id == source.mesh_id && each.partition == source.partition;
+    return is_cursor_of(each, source.tag()) && each.mesh_id == source.mesh_id && each.partition == source.partition &&
+           marked_bits(each.topic_id) == marked_bits(source.topic_id);
 }
 
 // Where a log with these epochs leaves what the receiver has. Its first entry, and epochs that the receiver has
@@ -31,6 +32,14 @@ Offset shared_end(const std::vector<EpochEnd>& log, const std::vector<EpochEnd>&
 ReceiverHistory::ReceiverHistory(const OriginCursorsResponse& response) : keeps_past_(false) {
     for (const OriginInfo& each : response.origins)
         response_.cursors.push_back({each.mesh_id, each.topic_id, each.partition, each.cursor, each.gap_ms});
+}
+
+// A receiver that reports no cursor as partial takes each for whole, and would refuse the records below it.
+void ReceiverHistory::keep_to_mark(const TopicId& topic, PartitionIndex partition, std::uint32_t mark) {
+    std::erase_if(response_.cursors, [&](const CursorHistory& each) {
+        const std::uint32_t its_mark = marked_bits(each.topic_id) ^ marked_bits(topic);
+        return each.is_partial && is_cursor_of(each, source_tag(topic, partition)) && its_mark != 0 && its_mark != mark;
+    });
 }
 
 std::vector<EpochEnd> ReceiverHistory::epochs_of(std::uint64_t source) const {

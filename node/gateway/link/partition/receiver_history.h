@@ -14,7 +14,7 @@ namespace sedge::gateway::link {
 // The partition that a copy reads.
 struct SourceName {
     std::string_view mesh_id;
-    TopicId topic_id;
+    TopicId topic_id;  // with the link's cursor mark
     PartitionIndex partition;
 
     std::uint64_t tag() const { return source_tag(topic_id, partition); }
@@ -37,13 +37,12 @@ class ReceiverHistory {
     bool has_relayed() const { return !response_.relayed.empty(); }
     bool has_cursor_of(const SourceName& source) const;
     // The earliest part of these records that the receiver has. `continues`: the link reads their own partition, so it
-    // also
-    // goes on behind what a partial cursor has passed.
+    // also goes on behind what a partial cursor has passed.
     std::optional<CopiedRange> first_overlap(const CopiedRange& range, bool continues) const;
     // How far the receiver has the records that a partition has inherited from these topics; nullopt if it knows none.
     std::optional<Offset> inherited_end(const TopicAncestors& ancestors, PartitionIndex partition) const;
 
-    // --- The cursors of the source's mesh. A result is valid as long as the history. ---
+    // --- The cursors of the source's mesh and mark. A result is valid as long as the history. ---
     const CursorHistory* find(const SourceName& source, const TopicId& id) const;
     // One that stands at the position, or before it in its epoch.
     const CursorHistory* cursor_at(const SourceName& source, const ReadPosition& position) const;
