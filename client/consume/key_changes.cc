@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "client/consume/key_listing.h"
 #include "schema/topics/topic_settings.h"
 
 namespace sedge {
@@ -38,7 +39,8 @@ KeyUpdates KeyChanges::Impl::poll(std::uint32_t timeout_ms) {
         };
         if (!counts && is_elsewhere(find(key))) counts = ask_for_counts();
         const KeySighting* last = find(key);
-        if (counts && is_elsewhere(last) && !is_later_sighting(record.key, *counts, sighting_of(record), *last))
+        if (counts && is_elsewhere(last) &&
+            !is_later_sighting(record.key, *counts, own_mesh_, sighting_of(record), *last))
             continue;
         remember(key, sighting_of(record));
         updates.records.push_back(std::move(record));
@@ -54,7 +56,10 @@ PartitionHistory KeyChanges::Impl::ask_for_counts() {
         recent_.clear();
         older_.clear();
     }
-    return partition_counts_of(described->topic);
+    PartitionHistory counts = partition_counts_of(described->topic);
+    if (const auto own_mesh = ask_for_mesh_tag(connection_, counts, kGrowthQuestionMs); own_mesh.ok())
+        own_mesh_ = *own_mesh;
+    return counts;
 }
 
 const KeySighting* KeyChanges::Impl::find(const std::string& key) const {

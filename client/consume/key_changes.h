@@ -32,6 +32,7 @@ class KeyChanges::Impl {
     Consumer consumer_;
     const std::string topic_;
     TopicId topic_id_;
+    std::uint64_t own_mesh_ = 0;
     Sightings recent_, older_;
 };
 

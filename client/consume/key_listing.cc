@@ -16,9 +16,20 @@ constexpr std::uint32_t kListingWaitMs = 500, kUnexplainedKeyMs = 2'000;
 
 KeyListingReader::KeyListingReader(Connection& connection, TopicInfo topic, const RecordFilter& filter,
                                    std::uint32_t timeout_ms)
-    : connection_(connection), topic_(std::move(topic)), filter_(filter), timeout_ms_(timeout_ms), table_(topic_) {}
+    : connection_(connection), topic_(std::move(topic)), filter_(filter), timeout_ms_(timeout_ms), table_(topic_, 0) {}
+
+Result<std::uint64_t> ask_for_mesh_tag(Connection& connection, const PartitionHistory& counts,
+                                       std::uint32_t timeout_ms) {
+    if (counts.size() == 1) return std::uint64_t{0};
+    const Reply reply = connection.call_until(HelloRequest{}, timeout_ms);
+    if (!reply.status.ok()) return reply.status;
+    return mesh_tag(std::get<HelloResponse>(reply.body).mesh_id);
+}
 
 Status KeyListingReader::read() {
+    const auto own_mesh = ask_for_mesh_tag(connection_, partition_counts_of(topic_), timeout_ms_);
+    if (!own_mesh.ok()) return own_mesh.status();
+    table_ = LastValueTable(topic_, *own_mesh);
     for (const PartitionInfo& each : topic_.partitions) {
         if (Status status = read_partition(each); !status.ok()) return status;
     }
@@ -27,7 +38,6 @@ Status KeyListingReader::read() {
     const Reply reply =
         connection_.call_until(GetKeyRequest{topic_.name, *key}, std::min(timeout_ms_, kUnexplainedKeyMs));
     if (!reply.status.ok() || !correct_past(topic_, std::get<GetKeyResponse>(reply.body))) return {};
-    table_ = LastValueTable(topic_);
     listing_ = {};
     positions_.clear();
     return read();

@@ -10,6 +10,10 @@
 
 namespace sedge {
 
+// For is_later_sighting(). It makes no request unless the topic has grown.
+Result<std::uint64_t> ask_for_mesh_tag(Connection& connection, const PartitionHistory& counts,
+                                       std::uint32_t timeout_ms);
+
 class KeyListingReader {
   public:
     // The references outlive the reader.

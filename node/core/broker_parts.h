@@ -201,7 +201,7 @@ struct Broker::Parts {
     // --- Links to other meshes ---
     Links links{context, responder, writes, cluster, voters, users, peers, forwarder, sent, own_requests};
     TopicWatches watches{context, responder, cluster, authorizer, describer};
-    KeyDigests digests{responder, authorizer, own_requests};
+    KeyDigests digests{options, responder, authorizer, own_requests};
     Invitations invitations{context, responder, writes,       cluster,
                             voters,  users,     user_service, {mqtt_rules, links.directory(), own_requests}};
 

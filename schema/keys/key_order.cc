@@ -24,19 +24,27 @@ PartitionCountRange counts_for(ByteView key, PartitionIndex partition, const Par
     return range;
 }
 
-}  // namespace
-
-KeySighting sighting_of(PartitionIndex partition, std::uint64_t timestamp_ms,
-                        const std::optional<RecordOrigin>& origin) {
-    if (!origin) return {partition, timestamp_ms};
-    return {partition, timestamp_ms,
-            1 + std::uint64_t{crc32c(as_bytes(origin->topic), crc32c(as_bytes(origin->mesh_id)))}};
+// A repeat does not name its topic.
+bool have_same_source(std::uint64_t own_mesh, const KeySighting& one, const KeySighting& other) {
+    const auto mesh_of = [own_mesh](const KeySighting& each) { return each.mesh == 0 ? own_mesh : each.mesh; };
+    return mesh_of(one) == mesh_of(other) && (one.topic == other.topic || one.topic == 0 || other.topic == 0);
 }
 
-bool is_later_sighting(ByteView key, const PartitionHistory& counts, const KeySighting& one, const KeySighting& other) {
+}  // namespace
+
+KeySighting sighting_of(PartitionIndex partition, const RecordView& record, const std::optional<RecordOrigin>& origin) {
+    if (const std::optional<WriteRank> rank = stated_rank(record))
+        return {partition, 0, record.timestamp_ms, rank->mesh};
+    if (!origin) return {partition, 0, record.timestamp_ms};
+    return {partition, crc32c(as_bytes(origin->topic)) | 1U, record.timestamp_ms, mesh_tag(origin->mesh_id)};
+}
+
+bool is_later_sighting(ByteView key, const PartitionHistory& counts, std::uint64_t own_mesh, const KeySighting& one,
+                       const KeySighting& other) {
     const PartitionCountRange first = counts_for(key, one.partition, counts);
     const PartitionCountRange second = counts_for(key, other.partition, counts);
-    if (one.source == other.source && (first.follows(second) || second.follows(first))) return first.follows(second);
+    if (have_same_source(own_mesh, one, other) && (first.follows(second) || second.follows(first)))
+        return first.follows(second);
     return std::tie(one.timestamp_ms, first.greatest, one.partition) >
            std::tie(other.timestamp_ms, second.greatest, other.partition);
 }

@@ -3,7 +3,8 @@
 // A key's partition follows from the number of partitions, which only grows. That proves the order of two records
 // without a clock, if both were first stored in the same topic and lie where one of its numbers puts the key, and the
 // key has not returned to a partition. Otherwise the later timestamp counts, and at a tie the partition that the key
-// has now.
+// has now. A repeat (write_rank.h) stands for the write that it repeats, so that linked meshes agree whichever they
+// hold.
 #pragma once
 
 #include <cstdint>
@@ -14,6 +15,7 @@
 #include "schema/bytes.h"
 #include "schema/ids.h"
 #include "schema/keys/partition_counts.h"
+#include "schema/keys/write_rank.h"
 #include "schema/record_origin.h"
 
 namespace sedge {
@@ -21,15 +23,17 @@ namespace sedge {
 // The last record of a key in one partition.
 struct KeySighting {
     PartitionIndex partition{};
+    std::uint32_t topic = 0;  // a hash of the topic that a link has copied it from; 0: this topic, or it is a repeat
     std::uint64_t timestamp_ms = 0;
-    std::uint64_t source = 0;  // a hash of the mesh and the topic that a link has copied it from; 0: this topic
+    std::uint64_t mesh = 0;  // the mesh_tag() of the mesh that has stored it first; 0: it is no copy and no repeat
 };
 
-KeySighting sighting_of(PartitionIndex partition, std::uint64_t timestamp_ms,
-                        const std::optional<RecordOrigin>& origin);
+KeySighting sighting_of(PartitionIndex partition, const RecordView& record, const std::optional<RecordOrigin>& origin);
 
-// True if `one` replaces `other`, which lies in another partition. `counts`: see partition_counts_of().
-bool is_later_sighting(ByteView key, const PartitionHistory& counts, const KeySighting& one, const KeySighting& other);
+// True if `one` replaces `other`, which lies in another partition. `counts`: see partition_counts_of(). `own_mesh` is
+// the mesh_tag() of the topic's mesh, and matters only with several counts.
+bool is_later_sighting(ByteView key, const PartitionHistory& counts, std::uint64_t own_mesh, const KeySighting& one,
+                       const KeySighting& other);
 
 // True if none of the counts puts the key into this partition.
 bool is_stray_key(ByteView key, const PartitionHistory& counts, PartitionIndex partition);

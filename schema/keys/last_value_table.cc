@@ -18,9 +18,10 @@ std::size_t listed_bytes_of(const KeyRecord& record) {
     return bytes;
 }
 
-bool is_unexplained(const PartitionHistory& counts, const KeyRecord& one, const KeyRecord& other) {
+bool is_unexplained(const PartitionHistory& counts, std::uint64_t own_mesh, const KeyRecord& one,
+                    const KeyRecord& other) {
     return is_stray_key(one.key, counts, one.partition) || is_stray_key(one.key, counts, other.partition) ||
-           is_later_record(counts, one, other) != is_later_record({counts.back()}, one, other);
+           is_later_record(counts, own_mesh, one, other) != is_later_record({counts.back()}, own_mesh, one, other);
 }
 
 }  // namespace
@@ -57,11 +58,12 @@ std::optional<RecordOrigin> origin_of(const KeyRecord& record) {
 }
 
 KeySighting sighting_of(const KeyRecord& record) {
-    return sighting_of(record.partition, record.timestamp_ms, origin_of(record));
+    return sighting_of(record.partition, view_of(record), origin_of(record));
 }
 
-bool is_later_record(const PartitionHistory& counts, const KeyRecord& one, const KeyRecord& other) {
-    return is_later_sighting(one.key, counts, sighting_of(one), sighting_of(other));
+bool is_later_record(const PartitionHistory& counts, std::uint64_t own_mesh, const KeyRecord& one,
+                     const KeyRecord& other) {
+    return is_later_sighting(one.key, counts, own_mesh, sighting_of(one), sighting_of(other));
 }
 
 PartitionHistory partition_counts_of(const TopicInfo& topic) {
@@ -76,17 +78,19 @@ bool correct_past(TopicInfo& topic, const GetKeyResponse& response) {
     return true;
 }
 
-LastValueTable::LastValueTable(const TopicInfo& topic)
+LastValueTable::LastValueTable(const TopicInfo& topic, std::uint64_t own_mesh)
     : counts_(partition_counts_of(topic)),
+      own_mesh_(own_mesh),
       may_lose_tombstones_(is_compacted(topic) && listed_setting(topic, kGrownFrom) != kUnknownGrowth) {}
 
 void LastValueTable::add(KeyRecord record) {
     const auto [place, is_new] = records_.try_emplace(std::string(as_text(record.key)));
     KeyRecord& last = place->second;
     if (!is_new && record.partition != last.partition && may_lose_tombstones_ && !unexplained_key_ &&
-        is_unexplained(counts_, record, last))
+        is_unexplained(counts_, own_mesh_, record, last))
         unexplained_key_ = record.key;
-    const bool replaces = is_new || record.partition == last.partition || is_later_record(counts_, record, last);
+    const bool replaces =
+        is_new || record.partition == last.partition || is_later_record(counts_, own_mesh_, record, last);
     if (!replaces) return;
     bytes_ = bytes_ + listed_bytes_of(record) - (is_new ? 0 : listed_bytes_of(last));
     last = std::move(record);

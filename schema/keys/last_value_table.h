@@ -27,8 +27,9 @@ KeyRecord key_record_of(PartitionIndex partition, Offset offset, const RecordVie
 RecordView view_of(const KeyRecord& record);
 std::optional<RecordOrigin> origin_of(const KeyRecord& record);
 KeySighting sighting_of(const KeyRecord& record);
-// Of one key's records in two partitions.
-bool is_later_record(const PartitionHistory& counts, const KeyRecord& one, const KeyRecord& other);
+// Of one key's records in two partitions; see is_later_sighting().
+bool is_later_record(const PartitionHistory& counts, std::uint64_t own_mesh, const KeyRecord& one,
+                     const KeyRecord& other);
 
 PartitionHistory partition_counts_of(const TopicInfo& topic);
 // True if the response shows that the topic's past is unknown, although `topic` named it. A listing must begin again.
@@ -38,7 +39,7 @@ class LastValueTable {
   public:
     using Records = std::map<std::string, KeyRecord, std::less<>>;
 
-    explicit LastValueTable(const TopicInfo& topic);
+    LastValueTable(const TopicInfo& topic, std::uint64_t own_mesh);
 
     // Takes the records of each partition in their order.
     void add(KeyRecord record);
@@ -56,6 +57,7 @@ class LastValueTable {
 
   private:
     PartitionHistory counts_;
+    std::uint64_t own_mesh_;
     bool may_lose_tombstones_;
     std::optional<Buffer> unexplained_key_;
     Records records_;

@@ -7,10 +7,11 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 import sedge
-from sedge._last_values import listing
+from crc32c import crc32c
+from sedge._last_values import key_order, listing
 from sedge.serializers import from_json, to_json
 
-from harness import Mesh, wait_until
+from harness import Mesh, Sedge, wait_until
 from support import PATIENCE_S, fill, numbers, read_all, take, values
 
 SETTINGS = {"cleanup": "compact", "partitions_fixed": True}
@@ -119,6 +120,22 @@ def test_a_listing_knows_which_numbers_of_partitions_a_topic_has_had(node, admin
                 producer.send(name, value, key, timestamp_ms=timestamp_ms)
         admin.alter_topic(name, partitions=8)
     assert values(store.list(name)) == [b"new"] * 40
+
+
+@pytest.mark.parametrize(("is_of_this_mesh", "expected"), [(True, "repeated"), (False, "old")])
+def test_a_repeat_is_ordered_as_the_write_that_it_repeats(node, admin, store, name, is_of_this_mesh, expected):
+    admin.create_topic(name, config={"cleanup": "compact"})
+    key = next(key for key in numbers(20) if sedge.partition_for_key(key, 2) == 1)
+    with sedge.Producer(node.address) as producer:
+        producer.send(name, b"old", key, timestamp_ms=4_000_000_000_000)
+    admin.alter_topic(name, partitions=2)
+    mesh = key_order.mesh_tag(admin.cluster_info().mesh_id if is_of_this_mesh else "another")
+    rank = f"1000/{mesh}/0/{crc32c(b'repeated', crc32c(key))}"
+    with sedge.Producer(node.address) as producer:
+        producer.send(name, b"repeated", key, {"sedge.version": rank}, timestamp_ms=1000)
+    assert store.get(name, key).value == expected.encode()
+    assert values(store.list(name)) == [expected.encode()]
+    assert Sedge(node).lines("kv", "list", name) == [f"{key.decode()}\t{expected}"]
 
 
 def test_a_listing_tells_the_mesh_of_a_key_in_two_partitions(node, admin, store, name):

@@ -102,7 +102,7 @@ void TombstoneKeeper::on_read(Now /*now*/, std::uint64_t /*read_id*/, ReadResult
     for_each_keyed_record(result.batches, log.checked_to, step.end, [&](const WalkedRecord& each) {
         const ByteView key = *each.record.key;
         if (each.record.value || key.size() > limits::kMaxLookupKeyBytes) return;
-        const KeySighting sighting = sighting_of(step.partition.partition, each.record.timestamp_ms, each.origin());
+        const KeySighting sighting = sighting_of(step.partition.partition, each.record, each.origin());
         step.unasked.push_back({each.offset, {key.begin(), key.end()}, sighting});
     });
     // A stray key in any partition voids the counts, so every leader is asked once.
@@ -168,7 +168,8 @@ void TombstoneKeeper::on_part(std::uint64_t correlation_id, const ResponseBody& 
         return;
     const Tombstone& tombstone = asked.mapped();
     const auto counts = partition_counts_of(basis.grown_from, basis.partitions);
-    if (is_later_sighting(tombstone.key, counts, tombstone.sighting, sighting_of(*found->record)))
+    if (is_later_sighting(tombstone.key, counts, mesh_tag(options_.mesh_id), tombstone.sighting,
+                          sighting_of(*found->record)))
         step_->kept.push_back(tombstone.offset);
 }
 

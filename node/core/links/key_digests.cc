@@ -33,6 +33,7 @@ struct KeyDigests::Scan {
     ConnectionId from;
     std::uint64_t correlation_id = 0, deadline_ms = 0;
     DigestKeysRequest request;
+    std::uint64_t own_mesh = 0;
     DigestKeysResponse response{};
     TopicInfo topic{};
     PartitionIndex partition{};
@@ -47,7 +48,7 @@ struct KeyDigests::Scan {
         for_each_keyed_record(batches, next, end, [&](const WalkedRecord& each) {
             const ByteView key = *each.record.key;
             if (!wanted.matches(key) || !within.matches(key) || !permitted.matches(key)) return;
-            const Last last{sighting_of(partition, each.record.timestamp_ms, each.origin()),
+            const Last last{sighting_of(partition, each.record, each.origin()),
                             each.record.value ? value_digest(key, *each.record.value) : 0};
             const auto [known, is_new] = keys.try_emplace(std::string(as_text(key)), last);
             if (is_new) key_bytes += key.size() + kScannedEntryBytes;
@@ -62,7 +63,8 @@ struct KeyDigests::Scan {
         });
         if (next < end) return;
         for (const auto& [key, last] : std::exchange(rivals, {})) {
-            if (is_later_sighting(as_bytes(key), counts, last.sighting, keys.at(key).sighting)) keys.at(key) = last;
+            if (is_later_sighting(as_bytes(key), counts, own_mesh, last.sighting, keys.at(key).sighting))
+                keys.at(key) = last;
         }
     }
 
@@ -96,7 +98,8 @@ void KeyDigests::on_request(Now now, const ConnectionId& from, std::uint64_t cor
     if (status.ok() && scans_ == kMaxScans) status = {ErrorCode::busy, "too many topics are being compared; try again"};
     if (!status.ok()) return responder_.reject(from, correlation_id, std::move(status));
     ++scans_;
-    const auto scan = std::make_shared<Scan>(Scan{from, correlation_id, now.monotonic_ms + kMaxScanMs, request});
+    const auto scan = std::make_shared<Scan>(
+        Scan{from, correlation_id, now.monotonic_ms + kMaxScanMs, request, mesh_tag(options_.mesh_id)});
     scan->response.permitted = authorizer_.permitted_keys(from, Operation::read, request.topic);
     requests_.ask(
         DescribeTopicRequest{request.topic},

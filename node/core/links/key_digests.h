@@ -11,8 +11,8 @@ namespace sedge::node {
 
 class KeyDigests {
   public:
-    KeyDigests(Responder& responder, Authorizer& authorizer, OwnRequests& requests)
-        : responder_(responder), authorizer_(authorizer), requests_(requests) {}
+    KeyDigests(const BrokerOptions& options, Responder& responder, Authorizer& authorizer, OwnRequests& requests)
+        : options_(options), responder_(responder), authorizer_(authorizer), requests_(requests) {}
 
     void on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id, const DigestKeysRequest& request);
 
@@ -25,6 +25,7 @@ class KeyDigests {
     void on_fetched(Now now, const Handle& scan, const ResponseBody& response, const std::vector<SharedBytes>& batches);
     void finish(const Scan& scan, Status status);
 
+    const BrokerOptions& options_;
     Responder& responder_;
     Authorizer& authorizer_;
     OwnRequests& requests_;

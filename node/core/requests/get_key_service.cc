@@ -24,8 +24,9 @@ Status change_not_applied(const std::string& node, const std::string& topic) {
     return {ErrorCode::busy, node + " has yet to apply a change of topic '" + topic + "'"};
 }
 
-void keep_later_record(std::optional<KeyRecord>& last, const KeyRecord& record, const PartitionHistory& counts) {
-    if (!last || is_later_record(counts, record, *last)) last = record;
+void keep_later_record(std::optional<KeyRecord>& last, const KeyRecord& record, const PartitionHistory& counts,
+                       std::uint64_t own_mesh) {
+    if (!last || is_later_record(counts, own_mesh, record, *last)) last = record;
 }
 
 }  // namespace
@@ -33,7 +34,8 @@ void keep_later_record(std::optional<KeyRecord>& last, const KeyRecord& record, 
 GetKeyService::GetKeyService(const CoreContext& context, Responder& responder, const Cluster& cluster,
                              VoterLookups& voters, Authorizer& authorizer, Forwarder& forwarder,
                              const RequestRouter& router, KeyLookups& lookups, StrayKeys& strays)
-    : catalogue_(context.catalogue),
+    : options_(context.options),
+      catalogue_(context.catalogue),
       responder_(responder),
       cluster_(cluster),
       voters_(voters),
@@ -163,8 +165,10 @@ void GetKeyService::take(Gathering& gathering, const GetKeyResponse& part) {
     if ((gathering.has_index || gathering.counts.size() > 1) &&
         is_stray_key(gathering.key, gathering.counts, part.record->partition))
         strays_.on_stray(gathering.topic_id, part.record->partition, gathering.key);
-    keep_later_record(all.record, *part.record, gathering.counts);
-    if (gathering.counts.size() > 1) keep_later_record(gathering.last_by_time, *part.record, {all.partitions});
+    const std::uint64_t own_mesh = mesh_tag(options_.mesh_id);
+    keep_later_record(all.record, *part.record, gathering.counts, own_mesh);
+    if (gathering.counts.size() > 1)
+        keep_later_record(gathering.last_by_time, *part.record, {all.partitions}, own_mesh);
 }
 
 void GetKeyService::finish(std::uint64_t number, Status status) {

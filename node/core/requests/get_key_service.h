@@ -65,6 +65,7 @@ class GetKeyService final : public PartListener, public Part {
     void take(Gathering& gathering, const GetKeyResponse& part);
     void finish(std::uint64_t number, Status status);
 
+    const BrokerOptions& options_;
     const Catalogue& catalogue_;
     Responder& responder_;
     const Cluster& cluster_;

@@ -37,6 +37,7 @@ class KeyListing : public std::enable_shared_from_this<KeyListing> {
         std::uint32_t ends_followed = 0, waits = 0;
     };
 
+    void ask_for_mesh();
     void read_all();
     void begin(std::size_t index);
     void read(std::size_t index);
@@ -50,6 +51,7 @@ class KeyListing : public std::enable_shared_from_this<KeyListing> {
     const std::optional<std::string_view> after_;
     const std::uint64_t limit_;
     TopicInfo topic_;
+    std::uint64_t own_mesh_ = 0;
     std::vector<Source> sources_;
     std::vector<SkippedOffsets> skipped_;
     std::unique_ptr<LastValueTable> table_;
@@ -62,15 +64,22 @@ void KeyListing::start() {
     choose_partitions(call_, call_.name(), Operation::read, std::nullopt,
                       [self = shared_from_this()](const TopicInfo& topic, const PartitionList&) {
                           self->topic_ = topic;
-                          self->read_all();
+                          self->ask_for_mesh();
                       });
+}
+
+void KeyListing::ask_for_mesh() {
+    call_.ask<HelloResponse>(HelloRequest{}, [self = shared_from_this()](const HelloResponse& hello) {
+        self->own_mesh_ = mesh_tag(hello.mesh_id);
+        self->read_all();
+    });
 }
 
 void KeyListing::read_all() {
     sources_.clear();
     skipped_.clear();
     next_page_.reset();
-    table_ = std::make_unique<LastValueTable>(topic_);
+    table_ = std::make_unique<LastValueTable>(topic_, own_mesh_);
     for (const PartitionInfo& each : topic_.partitions) {
         const bool is_too_long = !is_compacted(topic_) && each.high_watermark > each.start + kListedOffsets;
         is_complete_ = is_complete_ && !is_too_long;

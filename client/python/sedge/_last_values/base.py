@@ -54,11 +54,12 @@ class WatchBase(ConsumerBase):
     async def _handle_news(self) -> None:
         if self._sieve.needs_topic:
             try:
-                self._sieve.on_described(await self._run(describe(self._router, self._topic, _GROWTH_QUESTION_S)))
+                topic = await self._run(describe(self._router, self._topic, _GROWTH_QUESTION_S))
             except ClosedError:
                 raise
             except SedgeError:
-                self._sieve.on_described(None)
+                topic = None
+            self._sieve.on_described(topic, self._router.mesh_id)
         await super()._handle_news()
 
 

@@ -17,7 +17,7 @@ from .._wire.batches import Batch, decode_records
 from ..descriptions import TopicInfo
 from ..errors import DamagedError, OffsetOutOfRangeError, SedgeError, TransactionPendingError, UnknownTopicError
 from ..records import Gap, KeyListing, Record, TopicPartition
-from .key_order import is_later, is_stray, partition_counts, sighting_of
+from .key_order import Past, is_later, is_stray, partition_counts, sighting_of
 
 LISTED_OFFSETS = 1_000_000
 """Of a topic that is not compacted, a listing reads so many of each partition's newest offsets."""
@@ -141,11 +141,11 @@ class _Reader:
         if last is None or last.partition == record.partition:
             return True
         pair = record.key, sighting_of(record), sighting_of(last)
-        replaces = is_later(*pair, self._counts)
+        replaces = is_later(*pair, Past(self._counts, self._router.mesh_id))
         if self._unexplained_key is None and (
             is_stray(record, self._counts)
             or is_stray(last, self._counts)
-            or replaces != is_later(*pair, self._counts[-1:])
+            or replaces != is_later(*pair, Past(self._counts[-1:], self._router.mesh_id))
         ):
             self._unexplained_key = record.key
         return replaces

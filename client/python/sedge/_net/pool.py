@@ -46,6 +46,11 @@ class Pool:
         self._dialling: dict[str, float] = {}  # by endpoint: since when
         self._changed = Signal()
 
+    @property
+    def mesh_id(self) -> str:
+        """Empty until a node has responded."""
+        return self._mesh_id or ""
+
     def home(self) -> Channel | None:
         """The channel for requests that any node can take. It changes only when another one is in better health."""
         best = min(self.channels.values(), key=_trouble, default=None)

@@ -43,6 +43,10 @@ class Router:
         self._pool = Pool(endpoints, keys, lambda channel: self._view.on_connected(channel), lambda: self._view.doubt())
         self._view: MeshView = MeshView(self._pool)
 
+    @property
+    def mesh_id(self) -> str:
+        return self._pool.mesh_id
+
     def close(self) -> None:
         self._view.stop()
         self._pool.close()
