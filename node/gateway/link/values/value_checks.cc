@@ -36,7 +36,9 @@ void ValueChecks::poll(Moment& moment, const Flow& push, const Flow& pull) {
         if (const QuietEnds ends{sum_of_ends(up), sum_of_ends(down)}; topic.ends != ends) {
             topic.ends = is_whole ? std::optional(ends) : std::nullopt;
             topic.is_compared = false;
-            topic.due_ms = std::max(topic.due_ms, moment.now_ms() + 2 * route.tuning.patience_ms);
+            // A reported difference must not outlast its repair because the topic never rests.
+            if (topic.difference.text.empty())
+                topic.due_ms = std::max(topic.due_ms, moment.now_ms() + 2 * route.tuning.patience_ms);
         }
         if (running_ || !is_whole || !topic.ends || topic.is_compared || !moment.has_reached(topic.due_ms)) continue;
         running_ = std::make_unique<ValueComparison>(route, name, *topic.ends, topic.difference);
