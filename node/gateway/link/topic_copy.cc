@@ -59,7 +59,7 @@ void TopicCopy::poll(Moment& moment, bool is_connected, const Periods& periods) 
     if (!look_.is_pending() && (is_connected || !route_.is_pull()) && moment.has_reached(look_trouble_.due_ms())) {
         const bool is_watched = is_connected && std::ranges::all_of(partitions_, &PartitionCopy::is_caught_up);
         if (partitions_.size() < pair_->source_partitions || pair_->description_known < pair_->description_wanted ||
-            look_trouble_.is_failing() || (!is_watched && moment.has_reached(looked_ms_ + periods.source_ms)))
+            look_trouble_.is_failing() || is_look_due(moment, is_watched, periods.source_ms))
             describe_source();
     }
     if (is_connected && !partitions_.empty() && !pairing_.is_pending() && may_pair(moment, periods.target_ms))
@@ -67,6 +67,17 @@ void TopicCopy::poll(Moment& moment, bool is_connected, const Periods& periods) 
 }
 
 // --- The source ---
+
+// Fetches show all changes of an idle source but one: its past may become unknown, and the target must then order keys
+// alike. That mostly follows a write, so the pauses grow.
+bool TopicCopy::is_look_due(Moment& moment, bool is_watched, std::uint64_t period_ms) {
+    if (!is_watched) idle_looks_ = 0;
+    if (is_watched && (!pair_->is_source_compacted || pair_->growth.counts().size() < 2)) return false;
+    const std::uint64_t pause_ms = std::min(period_ms << idle_looks_, std::max(period_ms, route_.tuning.audit_ms));
+    if (!moment.has_reached(looked_ms_ + pause_ms)) return false;
+    if (pause_ms < route_.tuning.audit_ms) ++idle_looks_;
+    return true;
+}
 
 void TopicCopy::describe_source() {
     look_.start(DescribeTopicRequest{pair_->source, Operation::read},

@@ -51,6 +51,7 @@ class TopicCopy {
     LinkTopicStatus status(std::uint64_t now_ms, std::uint64_t wall_ms) const;
 
   private:
+    bool is_look_due(Moment& moment, bool is_watched, std::uint64_t period_ms);
     void describe_source();
     void on_source(std::uint64_t now_ms, const TopicInfo& source);
     void set_ancestors(TopicAncestors& known, const TopicInfo& topic);
@@ -73,6 +74,7 @@ class TopicCopy {
     bool is_source_empty_ = true;
     std::uint64_t looked_ms_ = 0, paired_ms_ = 0;
 
+    std::uint32_t idle_looks_ = 0;
     std::string target_grown_from_, refused_grown_from_;
     bool does_target_fit_ = false;
     std::uint32_t searched_partitions_ = 0;  // of the target, for cursors of partitions that the source lacks

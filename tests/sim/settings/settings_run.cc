@@ -304,7 +304,9 @@ std::string SettingsRun::disagreement(Values& values, std::uint64_t& ends) {
 // As the first node has stored them, before any compaction.
 void SettingsRun::note_logs() {
     for (Site* site : sites_) {
-        for (const auto& partition : site->node(0).broker().catalogue().find(kSettingsTopic)->partitions) {
+        const node::Topic& topic = *site->node(0).broker().catalogue().find(kSettingsTopic);
+        time_.note(site->name() + " has grown from " + topic.description.config.grown_from);
+        for (const auto& partition : topic.partitions) {
             for (const auto& [base, batch] : site->node(0).disk().log(partition->id)) {
                 const BatchExtension extension =
                     read_extension(read_batch_header(batch.view()).value(), batch.view()).value();
