@@ -55,6 +55,24 @@ def test_a_push_and_a_pull_with_other_filters_skip_nothing_of_each_other(site, h
     assert Sedge(hub).json("cluster", "health")["healthy"]
 
 
+@pytest.mark.parametrize(
+    ("pulled_keys", "pushed_keys"), [([], ["--key", "alarm/#"]), (["--key", "alarm/#"], [])], ids=["all", "filtered"]
+)
+def test_a_push_doubles_nothing_that_a_pull_has_brought(site, hub, pulled_keys, pushed_keys):
+    produce(site, *keyed("alarm/1"))
+    create_link(site, "up", hub, "--push", "t", *pushed_keys)
+    wait_caught_up(site, "up")
+    create_link(hub, "down", site, "--pull", "t", *pulled_keys)
+    Sedge(site).run("link", "pause", "up")
+    produce(site, *keyed("alarm/2", "heat/2"))
+    wait_until(lambda: b"alarm/2" in values_of(hub, "t"), "the pulled record")
+    Sedge(hub).run("link", "pause", "down")
+    Sedge(site).run("link", "resume", "up")
+    produce(site, *keyed("alarm/3"))
+    wait_until(lambda: b"alarm/3" in values_of(hub, "t"), "the pushed record")
+    assert values_of(hub, "t") == [b"alarm/1", b"alarm/2", b"heat/2", b"alarm/3"]
+
+
 def test_a_changed_filter_does_not_go_back(site, hub):
     produce(site, *keyed("heat/1", "alarm/1"))
     create_link(site, "up", hub, "--push", "t", "--key", "alarm/#")

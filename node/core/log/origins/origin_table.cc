@@ -18,6 +18,11 @@ using OriginPosition = OriginTable::Position;
 constexpr std::uint32_t kOriginNameFields = 4, kOriginPositionFields = 5;
 constexpr std::uint32_t kOwnedPositionFields = 7, kRelayedPositionFields = 11, kPartialPositionFields = 13;
 
+// A sender that is no user is judged by every cursor, since it may move each. On an open mesh, only pulls own theirs.
+bool counts_for(std::uint64_t sender, const OriginPosition& position) {
+    return sender == 0 || position.owner == 0 || position.owner == sender;
+}
+
 std::ptrdiff_t count_positions_below(const std::vector<OriginPosition>& positions, Offset end) {
     return std::ranges::lower_bound(positions, end, {}, &OriginPosition::batch_offset) - positions.begin();
 }
@@ -202,7 +207,7 @@ bool OriginTable::has_received(const CopiedRange& range, const CursorStep& step,
     return std::ranges::any_of(origins_, [&](const auto& entry) {
         const auto& [mesh_id, topic_id, partition] = entry.first;
         const Origin& origin = entry.second;
-        if (origin.positions.back().owner != owner && origin.positions.back().owner != 0) return false;
+        if (!counts_for(owner, origin.positions.back())) return false;
         if (std::ranges::any_of(origin.past.relayed(), overlaps) ||
             std::ranges::any_of(origin.positions, overlaps, &Position::relayed))
             return true;
@@ -224,7 +229,7 @@ std::vector<ReceivedRange> OriginTable::received_in_part(const CopiedRange& rang
         if (!each.keys.empty() && each.overlaps(range)) found.push_back(each);
     };
     for (const auto& [key, origin] : origins_) {
-        if (origin.positions.back().owner != owner && origin.positions.back().owner != 0) continue;
+        if (!counts_for(owner, origin.positions.back())) continue;
         std::ranges::for_each(origin.past.relayed(), consider);
         std::ranges::for_each(origin.positions, consider, &Position::relayed);
     }
