@@ -22,6 +22,7 @@ endfunction()
 
 sedge_compat_test(backups cluster)
 sedge_compat_test(data_directories cluster)
+sedge_compat_test(filtered_links cluster)
 sedge_compat_test(fleet cluster)
 sedge_compat_test(gateways cluster)
 sedge_compat_test(histories cluster)

@@ -10,6 +10,7 @@ from pathlib import Path
 
 from zmq.utils import z85
 
+import filtered_links
 import fleet
 import gateways
 import histories
@@ -229,6 +230,13 @@ def write_retained_sample(sample):
         pack(sample, nodes.folder, [node], retained.RETAINED)
 
 
+def write_filtered_links_sample(sample):
+    with scratch_nodes() as nodes:
+        node, far = node_and_far_node(nodes)
+        filtered_links.write(node.start(), far)
+        pack(sample, nodes.folder, [node, far], {})
+
+
 def write_interface(path):
     with scratch_nodes() as nodes:
         path.write_text(json.dumps(interface.observe(nodes.make, nodes.folder), indent=1) + "\n")
@@ -252,6 +260,7 @@ def main(folder):
         writers.clear()
     if folder.name not in ("v1", "v2", "v3"):
         writers[retained.SAMPLE_NAME] = write_retained_sample
+        writers[filtered_links.SAMPLE_NAME] = write_filtered_links_sample
     for name, write in writers.items():
         existed = (folder / name).exists()
         if not existed:
