@@ -80,7 +80,9 @@ def is_later(key: bytes, one: Sighting, other: Sighting, past: Past) -> bool:
     key_hash = murmur2(key) & 0x7FFFFFFF  # as in partition_for_key
     least, greatest = _counts_for(key_hash, one.partition, past.counts)
     other_least, other_greatest = _counts_for(key_hash, other.partition, past.counts)
-    if _have_same_source(one, other, mesh_tag(past.mesh_id)) and (least > other_greatest > 0 or other_least > greatest > 0):
+    if _have_same_source(one, other, mesh_tag(past.mesh_id)) and (
+        least > other_greatest > 0 or other_least > greatest > 0
+    ):
         return least > other_greatest
     return (one.timestamp_ms, greatest, one.partition) > (other.timestamp_ms, other_greatest, other.partition)
 
