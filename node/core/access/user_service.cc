@@ -46,7 +46,7 @@ UserInfo listed_user(std::string_view name, const User& user, const ListUsersReq
 
 UserService::UserService(const BrokerOptions& options, const Lifecycle& lifecycle, const UserDirectory& users,
                          Responder& responder, WriteQueue& writes, const Cluster& cluster, const VoterManager& voters,
-                         VoterLookups& lookups, UserProposer& proposer, LimitListener& limits)
+                         RegisterLookups& lookups, UserProposer& proposer, LimitListener& limits)
     : options_(options),
       lifecycle_(lifecycle),
       users_(users),

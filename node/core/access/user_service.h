@@ -6,8 +6,8 @@
 
 #include "node/core/access/user_proposer.h"
 #include "node/core/base/limit_listener.h"
+#include "node/core/cluster/register_lookups.h"
 #include "node/core/cluster/voter_manager.h"
-#include "node/core/topics/voter_lookups.h"
 
 namespace sedge::node {
 
@@ -15,7 +15,7 @@ class UserService {
   public:
     UserService(const BrokerOptions& options, const Lifecycle& lifecycle, const UserDirectory& users,
                 Responder& responder, WriteQueue& writes, const Cluster& cluster, const VoterManager& voters,
-                VoterLookups& lookups, UserProposer& proposer, LimitListener& limits);
+                RegisterLookups& lookups, UserProposer& proposer, LimitListener& limits);
 
     void on_edit(Now now, const ConnectionId& from, std::uint64_t correlation_id, Result<UserEdit> edit);
     void on_list(Now now, const ConnectionId& from, std::uint64_t correlation_id, const ListUsersRequest& request);
@@ -38,7 +38,7 @@ class UserService {
     WriteQueue& writes_;
     const Cluster& cluster_;
     const VoterManager& voters_;
-    VoterLookups& lookups_;
+    RegisterLookups& lookups_;
     UserProposer& proposer_;
     LimitListener& limits_;
 };

@@ -10,11 +10,6 @@
 
 namespace sedge::node {
 
-Status no_answer_from_voters(const std::string& what) {
-    return {ErrorCode::not_leader,
-            "this node cannot tell " + what + ", because a majority of the voters does not answer"};
-}
-
 void VoterLookups::look_up(Now now, const RegisterKey& key, OnValue then) {
     if (!cluster_.has_majority(now)) return then(now, nullptr);
     const auto lookup =

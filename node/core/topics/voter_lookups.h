@@ -10,23 +10,21 @@
 
 #include "node/core/base/part.h"
 #include "node/core/cluster/cluster.h"
+#include "node/core/cluster/register_lookups.h"
 #include "node/core/log/catalogue.h"
 #include "node/core/peer/responder.h"
 #include "node/core/startup/topic_listing.h"
 
 namespace sedge::node {
 
-class VoterLookups final : public Part {
+class VoterLookups final : public Part, public RegisterLookups {
   public:
-    // `newest` is nullptr if no majority has answered.
-    using OnValue = std::function<void(Now, const RegisterValue* newest)>;
     using OnTopic = std::function<void(Now, Status)>;
 
     VoterLookups(const Catalogue& catalogue, Cluster& cluster, Responder& responder, TopicListing& listing)
         : catalogue_(catalogue), cluster_(cluster), responder_(responder), listing_(listing) {}
 
-    // `then` may run within the call.
-    void look_up(Now now, const RegisterKey& key, OnValue then);
+    void look_up(Now now, const RegisterKey& key, OnValue then) override;
     // Tells a topic that is gone from one that is only late. ok: the catalogue has the topic, with all its partitions.
     // unknown_topic: the mesh has no such topic. Any other error is retriable.
     void confirm_topic(Now now, std::string name, OnTopic then);
@@ -64,8 +62,5 @@ class VoterLookups final : public Part {
     std::deque<Rejection> rejections_;
     std::deque<std::shared_ptr<Lookup>> lookups_;  // the oldest first
 };
-
-// `what` completes "cannot tell".
-Status no_answer_from_voters(const std::string& what);
 
 }  // namespace sedge::node
