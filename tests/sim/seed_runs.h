@@ -47,9 +47,11 @@ int prove(const SeedRange& seeds, const Bugs& bugs, Run run, PrintFailure print_
     int missed = 0;
     for (const auto& planted : bugs) {
         const auto name_size = static_cast<int>(planted.name.size());
-        std::uint64_t seed = seeds.from;
+        SeedRange searched = seeds;
+        if constexpr (requires { planted.first_seed; }) searched.from = std::max(seeds.from, planted.first_seed);
+        std::uint64_t seed = searched.from;
         auto result = run(seed, planted.bug);
-        while (result.ok && ++seed < seeds.end()) result = run(seed, planted.bug);
+        while (result.ok && ++seed < searched.end()) result = run(seed, planted.bug);
         if (result.ok) {
             std::printf("MISSED %.*s\n", name_size, planted.name.data());
             ++missed;

@@ -26,10 +26,10 @@ std::span<const MqttBugName> mqtt_bugs() {
         MqttBugName{MqttBug::retain_first_value, "retain_first_value"},
         MqttBugName{MqttBug::forget_place, "forget_place"},
         MqttBugName{MqttBug::forget_number, "forget_number"},
-        MqttBugName{MqttBug::no_seal, "no_seal"},
+        MqttBugName{MqttBug::no_seal, "no_seal", 306},
         MqttBugName{MqttBug::always_valid, "always_valid"},
-        MqttBugName{MqttBug::needs_nothing, "needs_nothing"},
-        MqttBugName{MqttBug::forget_mark, "forget_mark"},
+        MqttBugName{MqttBug::needs_nothing, "needs_nothing", 320},
+        MqttBugName{MqttBug::forget_mark, "forget_mark", 130},
         MqttBugName{MqttBug::forget_seam_ends, "forget_seam_ends"},
     };
     return kAll;

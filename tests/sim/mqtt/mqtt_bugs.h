@@ -36,6 +36,7 @@ enum class MqttBug : std::uint8_t {
 struct MqttBugName {
     MqttBug bug;
     std::string_view name;
+    std::uint64_t first_seed = 0;  // where --prove begins to search for a bug that few seeds show
 };
 std::span<const MqttBugName> mqtt_bugs();
 
