@@ -104,6 +104,8 @@ SEDGE_RELEASED_FIELDS(LinkStatus, s.id, s.state, s.stall, s.remote_mesh, s.last_
 // These have grown only after release 0.3.
 SEDGE_RELEASED_FIELDS(CreateInvitationRequest, s.name, s.public_key, s.uses, s.lifetime_ms, s.permissions);
 SEDGE_RELEASED_FIELDS(CursorHistory, s.mesh_id, s.topic_id, s.partition, s.cursor, s.gap_ms, s.past, s.is_whole);
+SEDGE_RELEASED_FIELDS(FetchedPart, s.error, s.message, s.next_offset, s.start, s.end, s.high_watermark, s.stable_end,
+                      s.topic_id, s.size);
 SEDGE_RELEASED_FIELDS(InvitationInfo, s.name, s.public_key, s.uses, s.used, s.expires_ms, s.permissions);
 SEDGE_RELEASED_FIELDS(ListUsersResponse, s.users, s.more);
 SEDGE_RELEASED_FIELDS(OriginHistoryResponse, s.cursors, s.relayed, s.has_copies);

@@ -49,8 +49,6 @@ struct LinkMemory {
     // is left out. Responses have neither list.
     std::optional<std::vector<CopiedRange>> push_starts{}, pull_starts{};
     std::string far_id{};  // of the far side, if another link may lead there too
-    // A hash of the key filters with which the link was created; 0: it had none. See with_cursor_mark().
-    std::uint32_t cursor_mark = 0;
     bool operator==(const LinkMemory&) const = default;
 };
 

@@ -84,6 +84,8 @@ struct FetchedPart {
     Offset stable_end{};
     TopicId topic_id{};
     std::uint32_t size = 0;  // of its batches
+    // With `cut`, if there are batches: the keys that the user may read, unless it may read all.
+    std::vector<std::string> permitted{};
 };
 
 // The body frames hold the parts' batches in the parts' order. A frame holds whole batches.

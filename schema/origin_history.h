@@ -2,7 +2,7 @@
 //
 // An epoch and an offset name one record of a partition, also when its disk is cloned or put back. Each such fork is
 // copied under a cursor of its own. Its id is the topic's with other last bytes, so all forks have one source_tag().
-// The four bytes between those two parts keep apart the cursors of links with different key filters.
+// The four bytes between those two parts keep the partial cursors of a push and a pull apart.
 #pragma once
 
 #include <cstddef>
@@ -29,13 +29,15 @@ constexpr std::uint64_t source_tag(const TopicId& topic, PartitionIndex partitio
     return tag == 0 ? 1 : tag;
 }
 
-// The id of the cursors of a link with this LinkMemory::cursor_mark.
+// A cursor that vouches for all records below it has no mark.
+inline constexpr std::uint32_t kPushMark = 1, kPullMark = 2;
+
 constexpr TopicId with_cursor_mark(TopicId topic, std::uint32_t mark) {
     for (std::size_t i = 0; i < sizeof mark; ++i) topic.bytes[8 + i] ^= static_cast<std::uint8_t>(mark >> 8 * i);
     return topic;
 }
 
-// Equal for two cursors of one source if their links have the same mark.
+// Equal for two cursors of one source if they have the same mark.
 constexpr std::uint32_t marked_bits(const TopicId& cursor) {
     std::uint32_t bits = 0;
     for (std::size_t i = 0; i < sizeof bits; ++i) bits |= std::uint32_t{cursor.bytes[8 + i]} << 8 * i;
@@ -74,10 +76,11 @@ struct CursorHistory {
     TopicId topic_id{};
     PartitionIndex partition{};
     OriginCursor cursor{};
-    std::uint64_t gap_ms = 0;      // as in OriginInfo
-    std::vector<EpochEnd> past{};  // the epochs before the cursor's, oldest first
-    bool is_whole = false;         // the cursor has forgotten none of them
-    bool is_partial = false;       // it has passed records that did not arrive, so it only tells where its link stands
+    std::uint64_t gap_ms = 0;       // as in OriginInfo
+    std::vector<EpochEnd> past{};   // the epochs before the cursor's, oldest first
+    bool is_whole = false;          // the cursor has forgotten none of them
+    bool is_partial = false;        // it has passed records that did not arrive, so it only tells where its link stands
+    std::uint32_t filters_tag = 0;  // of a partial one; see BatchExtension
     bool operator==(const CursorHistory&) const = default;
 };
 

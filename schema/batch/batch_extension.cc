@@ -90,7 +90,10 @@ bool read_extension_field(MsgpackReader& reader, BatchExtension& extension) {
     if (name == "owner") extension.owner = MsgpackReader(reader).uint().value_or(0);
     if (name == "term") extension.term = MsgpackReader(reader).uint().value_or(0);
     if (name == "lines") extension.lines = read_shipped_lines(reader);
-    if (name == "partial") extension.is_partial = MsgpackReader(reader).boolean().value_or(false);
+    if (name == "partial") {
+        extension.filters_tag = static_cast<std::uint32_t>(MsgpackReader(reader).uint().value_or(0));
+        extension.is_partial = extension.filters_tag != 0 || MsgpackReader(reader).boolean().value_or(false);
+    }
     return reader.skip();
 }
 
@@ -175,7 +178,7 @@ BatchExtension extension_of_copy(const BatchExtension& stored, Offset stored_bas
 
 Buffer encode_extension(const BatchExtension& extension) {
     Buffer bytes;
-    const auto& [origin, via, step, owner, is_partial, lines, term] = extension;
+    const auto& [origin, via, step, owner, is_partial, lines, term, filters_tag] = extension;
     const std::uint32_t fields = (lines ? 1U : 0U) + (is_partial ? 1U : 0U) + (origin ? 1U : 0U) +
                                  (via.empty() ? 0U : 1U) + (step ? 1U : 0U) + (owner != 0 ? 1U : 0U) +
                                  (term != 0 ? 1U : 0U);
@@ -213,7 +216,7 @@ Buffer encode_extension(const BatchExtension& extension) {
     }
     if (is_partial) {
         writer.str("partial");
-        writer.boolean(true);
+        filters_tag != 0 ? writer.uint(filters_tag) : writer.boolean(true);
     }
     if (term != 0) {
         writer.str("term");
@@ -231,7 +234,7 @@ Buffer encode_extension(const BatchExtension& extension) {
 }
 
 Status check_extension(const BatchExtension& extension) {
-    const auto& [origin, via, step, owner, is_partial, lines, term] = extension;
+    const auto& [origin, via, step, owner, is_partial, lines, term, filters_tag] = extension;
     if (via.size() + 2 > limits::kMaxCopyHops)
         return bad_extension("a record can be copied through at most " + std::to_string(limits::kMaxCopyHops) +
                              " meshes");

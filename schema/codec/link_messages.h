@@ -43,8 +43,7 @@ inline constexpr auto kFields<LinkMemory> = Table{optional("mesh_id", &LinkMemor
                                                   optional("subscribed_as", &LinkMemory::subscribed_as),
                                                   optional("push_starts", &LinkMemory::push_starts),
                                                   optional("pull_starts", &LinkMemory::pull_starts),
-                                                  optional("far_id", &LinkMemory::far_id),
-                                                  optional("cursor_mark", &LinkMemory::cursor_mark)};
+                                                  optional("far_id", &LinkMemory::far_id)};
 
 template <>
 inline constexpr auto kFields<NoteLinkRequest> =
@@ -190,7 +189,7 @@ inline constexpr auto kFields<CursorHistory> =
     Table{required("mesh_id", &CursorHistory::mesh_id),     required("topic_id", &CursorHistory::topic_id),
           required("partition", &CursorHistory::partition), required("cursor", &CursorHistory::cursor),
           optional("gap_ms", &CursorHistory::gap_ms),       optional("past", &CursorHistory::past),
-          optional("whole", &CursorHistory::is_whole),      optional("partial", &CursorHistory::is_partial)};
+          optional("whole", &CursorHistory::is_whole),      optional("partial", &CursorHistory::is_partial), optional("filters_tag", &CursorHistory::filters_tag)};
 
 template <>
 inline constexpr auto kFields<OriginHistoryResponse> =

@@ -134,7 +134,8 @@ inline constexpr auto kFields<FetchedPart> = Table{optional("error", &FetchedPar
                                                    required("high_watermark", &FetchedPart::high_watermark),
                                                    required("stable_end", &FetchedPart::stable_end),
                                                    required("topic_id", &FetchedPart::topic_id),
-                                                   required("size", &FetchedPart::size)};
+                                                   required("size", &FetchedPart::size),
+                                                   optional("permitted", &FetchedPart::permitted)};
 
 template <>
 inline constexpr auto kFields<FetchManyResponse> = Table{required("partitions", &FetchManyResponse::partitions)};

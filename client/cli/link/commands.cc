@@ -89,8 +89,8 @@ void add_link_commands(CLI::App& app, Context& context) {
         ->transform(whole_number())
         ->check(CLI::Range(0U, limits::kMaxLinkPriority));
     add_verb("delete", "Delete a link; the copied records stay", "", link_delete,
-             "Retention no longer keeps its unsent records. A new link for the same topics and keys continues where "
-             "this one was.");
+             "Retention no longer keeps its unsent records. A new link for the same topics continues where this one "
+             "was.");
 }
 
 }  // namespace sedge::cli

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "schema/batch/batch_assembly.h"
-#include "schema/batch/crc32c.h"
 #include "schema/util/printable.h"
 
 namespace sedge::node {
@@ -17,8 +15,8 @@ bool may_share_topics(const std::vector<std::string>& one, const std::vector<std
     return has_match_in(one, other) || has_match_in(other, one);
 }
 
-// Kafka and a receiver of release 0.3 have one cursor for a source partition, so each of two such links would pass the
-// other's records.
+// A receiver has one cursor for a source partition and direction, so each of two such links would pass the other's
+// records.
 Status check_shared_cursors(const LinkDefinition& link, const LinkRegister& value) {
     for (const StoredLink& each : value.links) {
         const LinkDefinition& other = each.definition;
@@ -38,13 +36,6 @@ Status check_shared_cursors(const LinkDefinition& link, const LinkRegister& valu
                     "would skip records of the other; give one link all key filters, or use --as"};
     }
     return {};
-}
-
-std::uint32_t cursor_mark_for(const LinkDefinition& link) {
-    if (link.keys.empty() || link.memory.mesh_id.empty() || remote_kind_of(link) != RemoteKind::sedge) return 0;
-    std::vector<std::string> filters = link.keys;
-    std::ranges::sort(filters);
-    return crc32c(as_bytes(joined_filters(filters))) | 1U;
 }
 
 bool is_invited(const StoredLink& link) {
@@ -109,7 +100,6 @@ Result<LinkResponse> put_link(const LinkEdit& edit, const LinkKeyring& keyring, 
     LinkMemory& memory = link.definition.memory;
     const auto inherited = value.inherited.find(edit.name);
     if (inherited != value.inherited.end() && inherited->second.mesh_id == memory.mesh_id) memory = inherited->second;
-    memory.cursor_mark = cursor_mark_for(link.definition);
     const StoredLink* old = value.find(edit.name);
     if (old != nullptr) {
         link.definition.created_ms = old->definition.created_ms;

@@ -1,6 +1,6 @@
 // The links that may use the same cursors as another link, although they copy other records. Pure.
 //
-// Kafka and a receiver of release 0.3 have one cursor for a source partition, so each of two such links would pass the
+// A receiver has one cursor for a source partition and direction, so each of two such links would pass the
 // other's records. The mesh refuses the second one if both have the same address. Other spellings show only once the
 // far side has named itself.
 #pragma once

@@ -37,9 +37,10 @@ struct LinkRoute {
     bool is_pull() const { return source.side != Side::local; }
     // Otherwise the pieces are cut without the other keys.
     bool does_source_filter() const { return !source.is_release_0_2 && source.side != Side::system; }
-    // Release 0.2 knows only the cursor under the topic's own id.
+    // Of the partial cursors. Release 0.2 and other systems know only the cursor under the topic's own id.
     std::uint32_t cursor_mark() const {
-        return source.is_release_0_2 || receiver.is_release_0_2 ? 0 : link.memory.cursor_mark;
+        const bool has_marks = remote_kind_of(link) == RemoteKind::sedge && !source.is_release_0_2 && !receiver.is_release_0_2;
+        return !has_marks ? 0 : is_pull() ? kPullMark : kPushMark;
     }
     // MQTT has no compression, and a piece's size must be that on the line.
     Codec codec() const {

@@ -64,7 +64,9 @@ bool read_origin_position(MsgpackReader& reader, OriginPosition& out) {
         return false;
     if (fields == kRelayedPositionFields) return range.source != 0;
     range.keys = as_text(reader.bin().value_or(ByteView()));
-    out.is_partial = reader.boolean().value_or(false);
+    const bool has_tag = MsgpackReader(reader).uint().has_value();
+    if (has_tag && !read_origin_u32(reader, out.filters_tag)) return false;
+    out.is_partial = has_tag || reader.boolean().value_or(false);
     return fields == kPartialPositionFields && !reader.failed() && (out.is_partial || !range.keys.empty());
 }
 
@@ -79,7 +81,7 @@ bool read_origin_positions(MsgpackReader& reader, std::uint32_t count, std::vect
 }
 
 void write_origin_position(MsgpackWriter& writer, const OriginPosition& position, bool with_history) {
-    const auto& [cursor, batch_offset, gap_ms, owner, moved_ms, range, is_partial] = position;
+    const auto& [cursor, batch_offset, gap_ms, owner, moved_ms, range, is_partial, filters_tag] = position;
     const bool has_all = is_partial || !range.keys.empty();
     writer.array(!with_history       ? kOriginPositionFields
                  : has_all           ? kPartialPositionFields
@@ -92,7 +94,7 @@ void write_origin_position(MsgpackWriter& writer, const OriginPosition& position
         write_uints(writer, {range.source, range.epoch.value, range.first.value, range.end.value});
     if (!has_all) return;
     writer.bin(as_bytes(range.keys));
-    writer.boolean(is_partial);
+    filters_tag != 0 ? writer.uint(filters_tag) : writer.boolean(is_partial);
 }
 
 }  // namespace
@@ -146,6 +148,7 @@ OriginTable OriginTable::change_by(const BatchExtension& extension, Offset batch
                       extension.owner != 0 ? extension.owner : before.owner, time_ms};
     const CopiedRange range = extension.range_at_origin(count);
     position.is_partial = extension.is_partial || before.is_partial;
+    position.filters_tag = extension.is_partial ? extension.filters_tag : before.filters_tag;
     if (range.source != 0 && (position.is_partial || range.source != source_tag(step.topic_id, step.partition)))
         position.relayed = {range, std::string(extension.origin.value_or(BatchOrigin{}).keys)};
     else if (extension.lines && !step.mesh_id.starts_with(kShippedSourcePrefix))
@@ -243,6 +246,7 @@ void OriginTable::forget_partial() {
         past_bytes_ += origin.past.bytes();
         for (Position& each : origin.positions) {
             each.is_partial = false;
+            each.filters_tag = 0;
             if (!each.relayed.keys.empty()) each.relayed = {};
         }
     }
@@ -258,7 +262,7 @@ std::vector<OriginTable::History> OriginTable::histories_below(
         const Position& position = older->positions.back();
         const CursorPast& past = older->past;
         histories.push_back({{mesh_id, topic_id, partition, position.cursor, position.gap_ms, past.epochs(),
-                              past.is_whole(), position.is_partial},
+                              past.is_whole(), position.is_partial, position.filters_tag},
                              origin.topic,
                              position,
                              past.born()});

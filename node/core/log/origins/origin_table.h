@@ -31,8 +31,9 @@ class OriginTable {
         std::uint64_t gap_ms = 0;
         std::uint64_t owner = 0;  // see BatchExtension; 0: nobody
         std::uint64_t moved_ms = 0;
-        ReceivedRange relayed{};  // the batch at its origin, unless the cursor itself vouches for it
-        bool is_partial = false;  // since this batch or an earlier one; see BatchExtension
+        ReceivedRange relayed{};        // the batch at its origin, unless the cursor itself vouches for it
+        bool is_partial = false;        // since this batch or an earlier one; see BatchExtension
+        std::uint32_t filters_tag = 0;  // of the newest partial step
         bool operator==(const Position&) const = default;
     };
     // A cursor as some batches have left it.
@@ -98,8 +99,8 @@ class OriginTable {
     // msgpack [origin...]; origin = [mesh_id, topic, topic_id, partition, past, position...], the oldest position
     // first; past = a bin with a CursorPast; position = [next, last_epoch, missed, batch_offset, gap_ms, owner,
     // moved_ms], and the four numbers of `relayed` if it has that. A partial or filtered one has those, its keys and
-    // its flag. `settled`: as for settle(). Release 0.2 reads a table only without the history: no past, and five
-    // numbers for a position.
+    // its flag, or its `filters_tag` if that is not 0. `settled`: as for settle(). Release 0.2 reads a table only
+    // without the history: no past, and five numbers for a position.
     Buffer encode(Offset settled = {}, bool with_history = true) const;
     // nullopt if the bytes are no table, or an empty one.
     static std::optional<OriginTable> decode(ByteView bytes);

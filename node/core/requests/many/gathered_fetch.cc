@@ -250,6 +250,7 @@ void GatheredFetch::cut_all(Random& random, std::size_t& work_bytes) {
             continue;
         }
         used += pieces->size();
+        if (!pieces->empty()) found_[place].permitted = permitted(place);
         keep(place, pieces->empty() ? std::vector<SharedBytes>() : std::vector{SharedBytes::take(std::move(*pieces))});
     }
 }

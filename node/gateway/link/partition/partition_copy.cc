@@ -105,11 +105,11 @@ void PartitionCopy::on_cursor(const Reply& reply) {
         return;
     }
     asks_old_receiver_ = false;
-    fresh.keep_to_mark(pair_->source_id, index_, route_.cursor_mark());
-    for (const TopicAncestor& each : pair_->source_ancestors) fresh.keep_to_mark(each.id, index_, route_.cursor_mark());
+    fresh.keep_own(route_, pair_->source_id, pair_->source_ancestors);
     // The floor may rest on the history too.
     if (fresh.term() != history_.term() && (relies_on_history_ || floor_ > position_.next)) is_located_ = false;
     const bool is_unchanged = std::exchange(history_, std::move(fresh)) == history_;
+    if (needs_partial_cursor() != is_partial_) is_located_ = false;
     if (!is_unchanged) writing_.on_success();  // an earlier piece, or another runner, has got through
     audit_ms_ = reply.now_ms + route_.tuning.audit_ms;
     const CursorHistory* known = track_.id() ? history_.find(name(), *track_.id()) : nullptr;
@@ -124,6 +124,13 @@ void PartitionCopy::on_cursor(const Reply& reply) {
     } else {
         locate(reply.now_ms);
     }
+}
+
+// In a compacted topic, the records from before the link's start must not come by a second route: they would replace
+// newer ones.
+bool PartitionCopy::needs_partial_cursor() const {
+    return !route_.link.keys.empty() || !permitted_.empty() || (start_floor_ > Offset{} && !pair_->is_source_compacted) ||
+           history_.has_passed_records(pair_->source_id, pair_->source_ancestors);
 }
 
 void PartitionCopy::on_receiver_error(std::uint64_t now_ms, const Status& error) {
@@ -275,6 +282,7 @@ void PartitionCopy::resume_at(const ReadPosition& position) {
     if (position.next < track_.sent()) pair_->growth.start_over();
     position_ = position;
     track_ = CursorTrack(position);
+    is_partial_ = needs_partial_cursor();
     if (const CursorHistory* known = history_.cursor_at(name(), position)) attach(known->topic_id);
     relies_on_history_ = position.next != track_.head().next && !history_.epochs_of(name().tag()).empty();
     if (missed_before > missed_) deletes_.forget();
@@ -363,6 +371,8 @@ void PartitionCopy::on_fetched(std::uint64_t now_ms, const FetchedPart& part, Bu
     const auto run = verify_run(batches, fetch_offset());
     if (!run.ok()) return reading_.on_error(now_ms, route_.source.side, run.status());
     if (search_) return on_probe(now_ms, part, &run->first);
+    permitted_ = part.permitted;
+    if (!permitted_.empty() && !is_partial_) return lose_position();
     if (continues_position(now_ms, run->first)) on_records(now_ms, *run, std::move(batches));
 }
 
@@ -458,6 +468,11 @@ void PartitionCopy::drop_batches() {
 // --- Status ---
 
 std::uint64_t PartitionCopy::unsent_bytes() const { return offsets_between(position_.next, end_) * bytes_per_offset_; }
+
+std::optional<Offset> PartitionCopy::sent_end() const {
+    if (!was_located_) return std::nullopt;
+    return std::max(track_.is_settled() ? position_.next : std::min(track_.sent(), position_.next), floor_);
+}
 
 std::uint64_t PartitionCopy::lag_records() const {
     const Offset done = track_.is_settled() ? position_.next : std::min(track_.sent(), position_.next);

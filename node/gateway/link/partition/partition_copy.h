@@ -10,6 +10,7 @@
 //  - After any failure the copy continues from what the receiver has. Responses to earlier requests are then ignored:
 //    they belong to an earlier round.
 //  - A step that passes records because the receiver has them names the term in which it had them.
+//  - Only a partial cursor passes records that the receiver does not get.
 //  - The copy reads only from a position that it has found in the source's present log. It looks again when the leader
 //    changes, and before it uses a batch of a new epoch.
 #pragma once
@@ -107,6 +108,10 @@ class PartitionCopy {
     std::optional<Offset> start() const {
         return was_located_ ? std::optional(start_floor_.value_or(Offset{})) : std::nullopt;
     }
+    // The receiver has all that the link has to copy below this offset; nullopt until the copy knows its cursor.
+    std::optional<Offset> sent_end() const;
+    // True if the receiver has nothing beyond that from this copy.
+    bool is_settled() const { return was_located_ && track_.is_settled(); }
     // True once the receiver is known to have all that there is to copy.
     bool is_caught_up() const {
         return is_located_ && track_.is_settled() && !is_behind() && missed_ == track_.head().missed;
@@ -115,8 +120,9 @@ class PartitionCopy {
 
   private:
     SourceName name() const {
-        return {route_.source.mesh_id, with_cursor_mark(pair_->source_id, route_.cursor_mark()), index_};
+        return {route_.source.mesh_id, with_cursor_mark(pair_->source_id, is_partial_ ? route_.cursor_mark() : 0), index_};
     }
+    bool needs_partial_cursor() const;
     void locate(std::uint64_t now_ms);
     // False unless the source is Kafka, which may have given the offsets from `fork` on to other records.
     bool begin_generation(std::uint64_t now_ms, const ReadPosition& fork);
@@ -148,6 +154,8 @@ class PartitionCopy {
     bool asks_old_receiver_ = false;                    // the partition's leader has not known origin_history
     std::vector<std::uint64_t> rejected_origins_;       // the receiver may have their records from elsewhere
     CursorTrack track_;
+    bool is_partial_ = false;  // that cursor
+    std::vector<std::string> permitted_;  // the keys that the source has let the link read last, if not all
     TargetEpochs target_epochs_{route_, pair_->target, index_};
     std::uint32_t pieces_in_flight_ = 0;
     std::uint64_t audit_ms_ = 0, audited_doubts_ = 0;

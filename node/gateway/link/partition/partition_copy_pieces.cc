@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "node/gateway/link/partition/partition_copy.h"
+#include "node/gateway/link/partition/passed_keys.h"
 #include "node/gateway/link/partition/target_cutting.h"
 #include "node/gateway/link/partition/unwanted_records.h"
 #include "node/gateway/session/fetching.h"
@@ -26,15 +27,6 @@ void add_origin_to_ask(std::vector<std::uint64_t>& origins, std::uint64_t origin
     std::erase(origins, origin);
     origins.insert(origins.begin(), origin);
     origins.resize(std::min(origins.size(), limits::kMaxHistorySources - kMaxAncestors - 1));
-}
-
-// A receiver takes a named piece for all records of its range, or for all with its keys, and refuses those on other
-// routes.
-void limit_to_keys(BatchOrigin& origin, std::string_view keys, bool may_leave_gaps) {
-    const bool is_filtered_twice = !keys.empty() && !origin.keys.empty() && origin.keys != keys;
-    if (!keys.empty()) origin.keys = keys;
-    if (origin.source == 0 || may_leave_gaps || is_filtered_twice || keys.size() > kMaxOriginKeysBytes)
-        origin = {origin.mesh_id, origin.topic, origin.partition, origin.base_offset};
 }
 
 }  // namespace
@@ -161,7 +153,6 @@ Piece PartitionCopy::seal(const BatchPiece& cut_records, bool may_leave_gaps) {
     const OriginCursor to{position_.next, position_.last_epoch, missed_};
     const CursorStep step{
         route_.source.mesh_id, pair_->source, track_.id().value_or(TopicId{}), index_, track_.head(), to};
-    const std::string keys = joined_filters(route_.link.keys);
     BatchHeader header = cut_records.header;
     BatchExtension extension{std::nullopt, {}, step};
     // A shipped line begins its way in this mesh. Only that origin lets a receiver recognise it on a second route.
@@ -178,9 +169,11 @@ Piece PartitionCopy::seal(const BatchPiece& cut_records, bool may_leave_gaps) {
         extension.origin->source = inherited.source != 0 ? inherited.source : name().tag();
         extension.origin->epoch = inherited.source != 0 ? inherited.epoch : header.epoch;
     }
-    if (extension.origin) limit_to_keys(*extension.origin, keys, may_leave_gaps);
-    // In a compacted topic, older records from a second route would replace newer ones.
-    extension.is_partial = !keys.empty() || (start_floor_ > Offset{} && !pair_->is_source_compacted);
+    std::string keys;
+    if (extension.origin) limit_to_keys(*extension.origin, route_.link.keys, permitted_, may_leave_gaps, keys);
+    extension.is_partial = is_partial_;
+    extension.filters_tag = filters_tag_of(route_.link.keys);
+    assert(is_partial_ || (route_.link.keys.empty() && permitted_.empty()));
     extension.lines = lines_of(cut_records, *pair_, route_.source.mesh_id);
     extension.term = relies_on_history_ ? history_.term() : 0;
     track_.on_step(to);

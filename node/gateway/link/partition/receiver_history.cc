@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <map>
 
+#include "node/gateway/link/partition/passed_keys.h"
+
 namespace sedge::gateway::link {
 namespace {
 
@@ -13,6 +15,17 @@ bool is_cursor_of(const CursorHistory& each, std::uint64_t source) {
 bool is_cursor_of(const CursorHistory& each, const SourceName& source) {
     return is_cursor_of(each, source.tag()) && each.mesh_id == source.mesh_id && each.partition == source.partition &&
            marked_bits(each.topic_id) == marked_bits(source.topic_id);
+}
+
+// nullopt if it is the cursor of another topic.
+std::optional<std::uint32_t> mark_of(const CursorHistory& cursor, const TopicId& source,
+                                     const TopicAncestors& ancestors) {
+    const auto is_of = [&cursor](const TopicId& topic) {
+        return is_cursor_of(cursor, source_tag(topic, cursor.partition));
+    };
+    const auto ancestor = std::ranges::find_if(ancestors, is_of, &TopicAncestor::id);
+    if (!is_of(source) && ancestor == ancestors.end()) return std::nullopt;
+    return marked_bits(cursor.topic_id) ^ marked_bits(is_of(source) ? source : ancestor->id);
 }
 
 // Where a log with these epochs leaves what the receiver has. Its first entry, and epochs that the receiver has
@@ -35,10 +48,19 @@ ReceiverHistory::ReceiverHistory(const OriginCursorsResponse& response) : keeps_
 }
 
 // A receiver that reports no cursor as partial takes each for whole, and would refuse the records below it.
-void ReceiverHistory::keep_to_mark(const TopicId& topic, PartitionIndex partition, std::uint32_t mark) {
+void ReceiverHistory::keep_own(const LinkRoute& route, const TopicId& source, const TopicAncestors& ancestors) {
     std::erase_if(response_.cursors, [&](const CursorHistory& each) {
-        const std::uint32_t its_mark = marked_bits(each.topic_id) ^ marked_bits(topic);
-        return each.is_partial && is_cursor_of(each, source_tag(topic, partition)) && its_mark != 0 && its_mark != mark;
+        if (!each.is_partial) return false;
+        const bool is_of_clone = mark_of(each, source, {}).has_value() && each.mesh_id != route.source.mesh_id;
+        return mark_of(each, source, ancestors) == (route.is_pull() ? kPushMark : kPullMark) ||
+               (is_of_clone && each.filters_tag != filters_tag_of(route.link.keys));
+    });
+}
+
+bool ReceiverHistory::has_passed_records(const TopicId& source, const TopicAncestors& ancestors) const {
+    return std::ranges::any_of(response_.cursors, [&](const CursorHistory& each) {
+        const std::optional<std::uint32_t> mark = mark_of(each, source, ancestors);
+        return mark && (each.is_partial || *mark != 0);
     });
 }
 

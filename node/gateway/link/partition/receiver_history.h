@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "node/gateway/link/route.h"
 #include "schema/topics/topic_ancestors.h"
 
 namespace sedge::gateway::link {
@@ -14,7 +15,7 @@ namespace sedge::gateway::link {
 // The partition that a copy reads.
 struct SourceName {
     std::string_view mesh_id;
-    TopicId topic_id;  // with the link's cursor mark
+    TopicId topic_id;  // with the mark of the copy's cursor
     PartitionIndex partition;
 
     std::uint64_t tag() const { return source_tag(topic_id, partition); }
@@ -27,8 +28,11 @@ class ReceiverHistory {
     // Of a receiver of release 0.2, whose cursors have no past.
     explicit ReceiverHistory(const OriginCursorsResponse& response);
 
-    // Forgets the cursors of this topic that links with other key filters move. They have passed what this link wants.
-    void keep_to_mark(const TopicId& topic, PartitionIndex partition, std::uint32_t mark);
+    // Forgets the partial cursors that may have passed records which the link wants: those of the other direction, and
+    // those of a clone with other filters.
+    void keep_own(const LinkRoute& route, const TopicId& source, const TopicAncestors& ancestors);
+    // True if the link goes on behind records of these topics that have not arrived.
+    bool has_passed_records(const TopicId& source, const TopicAncestors& ancestors) const;
 
     std::uint64_t term() const { return response_.term; }
     // By rising epoch, each with the furthest end that any cursor has.
