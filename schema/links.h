@@ -40,6 +40,24 @@ struct TopicPriority {
     bool operator==(const TopicPriority&) const = default;
 };
 
+struct DeletedLog {
+    Offset start{}, end{};
+    bool is_final = false;  // its leader has told the end after the deletion
+    bool operator==(const DeletedLog&) const = default;
+};
+
+// A source topic that is deleted, or about to be. The mesh notes it before the deletion, each leader adds its ends,
+// and the link then counts what the receiver lacks.
+struct DeletedSource {
+    TopicId id{};
+    std::string topic{};  // empty: the sum of those that have found no space
+    bool is_pull = false;
+    std::vector<DeletedLog> logs{};         // by partition, until the link has counted
+    std::optional<std::uint64_t> unsent{};  // the link's count. A note with 0 removes the entry.
+    std::uint64_t noted_ms = 0;             // wall clock, set by the mesh
+    bool operator==(const DeletedSource&) const = default;
+};
+
 // What the mesh remembers of a link beside its owner's choices. It needs feature level 4, and outlives a replacement.
 struct LinkMemory {
     std::string mesh_id{};        // of the mesh when the link was created; empty if an earlier release did that
@@ -48,7 +66,8 @@ struct LinkMemory {
     // With `from_end`: what each source partition had at the link's start, up to its leader's epoch. An empty partition
     // is left out. Responses have neither list.
     std::optional<std::vector<CopiedRange>> push_starts{}, pull_starts{};
-    std::string far_id{};  // of the far side, if another link may lead there too
+    std::string far_id{};                  // of the far side, if another link may lead there too
+    std::vector<DeletedSource> deleted{};  // oldest first. Responses do not have it.
     bool operator==(const LinkMemory&) const = default;
 };
 
@@ -193,6 +212,8 @@ struct LinkStatus {
     std::string delivery{};          // for a person: what a link to another system promises; empty until that is known
     std::uint64_t dead_letters = 0;  // records that went to the dead-letter topic
     std::string divergence{};        // for a person: how the last values of the two sides differ; empty if they do not
+    // Of `gaps`, the records of deleted topics that the receiver may have after all.
+    std::uint64_t doubted_records = 0;
     bool operator==(const LinkStatus&) const = default;
 };
 

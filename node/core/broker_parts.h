@@ -61,7 +61,7 @@ struct Broker::Parts {
         applier.add_listener(key_settler);
         applier.add_listener(client_facts);
         applier.add_listener(move_reporter);
-        applier.add_listener(links.last_ends());
+        applier.add_listener(links.deletions());
         retention.connect(links.holds());
         compactor.connect(links.holds(), tombstones);
         reporter.connect({&integrity, &reclaimer, &compactor, &retention, &shell_problems, &topics, &voters, &fencing,
@@ -199,7 +199,7 @@ struct Broker::Parts {
     Balancer balancer{context, cluster, peers, responder, voters, directory, recovery, proposer};
 
     // --- Links to other meshes ---
-    Links links{context, responder, writes, cluster, voters, users, peers, forwarder, sent, own_requests};
+    Links links{context, responder, writes, cluster, voters, users, forwarder, sent, own_requests};
     TopicWatches watches{context, responder, cluster, authorizer, describer};
     KeyDigests digests{options, responder, authorizer, own_requests};
     Invitations invitations{context, responder, writes,       cluster,
@@ -227,14 +227,13 @@ struct Broker::Parts {
                                                                purges,       compactions,   produce_many, fetch_many,
                                                                links,        mqtt_rules,    get_key,      invitations,
                                                                write_fences, mqtt_messages, watches,      digests}};
-    PeerDispatcher peer_messages{
-        context,
-        notes,
-        cluster,
-        incarnations,
-        fencing,
-        {acceptor, gossiper, clock, joins, recovery, replicas, stream, forwarder, integrity, monitor, requests,
-         balancer, survey, listing, purges, transactions, compactions, links.last_ends()}};
+    PeerDispatcher peer_messages{context,
+                                 notes,
+                                 cluster,
+                                 incarnations,
+                                 fencing,
+                                 {acceptor, gossiper, clock, joins, recovery, replicas, stream, forwarder, integrity,
+                                  monitor, requests, balancer, survey, listing, purges, transactions, compactions}};
 
     // Every Part, in the order in which they start and tick.
     const std::vector<Part*> in_order{

@@ -38,12 +38,22 @@ inline constexpr auto kColumns<CopiedRange> =
     Table{&CopiedRange::source, &CopiedRange::epoch, &CopiedRange::first, &CopiedRange::end};
 
 template <>
+inline constexpr auto kColumns<DeletedLog> = Table{&DeletedLog::start, &DeletedLog::end, &DeletedLog::is_final};
+
+template <>
+inline constexpr auto kFields<DeletedSource> =
+    Table{required("id", &DeletedSource::id),         optional("topic", &DeletedSource::topic),
+          optional("pull", &DeletedSource::is_pull),  optional("logs", &DeletedSource::logs),
+          optional("unsent", &DeletedSource::unsent), optional("noted_ms", &DeletedSource::noted_ms)};
+
+template <>
 inline constexpr auto kFields<LinkMemory> = Table{optional("mesh_id", &LinkMemory::mesh_id),
                                                   optional("session_mesh", &LinkMemory::session_mesh),
                                                   optional("subscribed_as", &LinkMemory::subscribed_as),
                                                   optional("push_starts", &LinkMemory::push_starts),
                                                   optional("pull_starts", &LinkMemory::pull_starts),
-                                                  optional("far_id", &LinkMemory::far_id)};
+                                                  optional("far_id", &LinkMemory::far_id),
+                                                  optional("deleted", &LinkMemory::deleted)};
 
 template <>
 inline constexpr auto kFields<NoteLinkRequest> =
@@ -124,7 +134,8 @@ inline constexpr auto kFields<LinkStatus> = Table{required("id", &LinkStatus::id
                                                   optional("topics", &LinkStatus::topics),
                                                   optional("delivery", &LinkStatus::delivery),
                                                   optional("dead_letters", &LinkStatus::dead_letters),
-                                                  optional("divergence", &LinkStatus::divergence)};
+                                                  optional("divergence", &LinkStatus::divergence),
+                                                  optional("doubted_records", &LinkStatus::doubted_records)};
 
 template <>
 inline constexpr auto kFields<CreateLinkRequest> =
@@ -186,10 +197,11 @@ inline constexpr auto kColumns<EpochEnd> = Table{&EpochEnd::epoch, &EpochEnd::en
 
 template <>
 inline constexpr auto kFields<CursorHistory> =
-    Table{required("mesh_id", &CursorHistory::mesh_id),     required("topic_id", &CursorHistory::topic_id),
-          required("partition", &CursorHistory::partition), required("cursor", &CursorHistory::cursor),
-          optional("gap_ms", &CursorHistory::gap_ms),       optional("past", &CursorHistory::past),
-          optional("whole", &CursorHistory::is_whole),      optional("partial", &CursorHistory::is_partial), optional("filters_tag", &CursorHistory::filters_tag)};
+    Table{required("mesh_id", &CursorHistory::mesh_id),        required("topic_id", &CursorHistory::topic_id),
+          required("partition", &CursorHistory::partition),    required("cursor", &CursorHistory::cursor),
+          optional("gap_ms", &CursorHistory::gap_ms),          optional("past", &CursorHistory::past),
+          optional("whole", &CursorHistory::is_whole),         optional("partial", &CursorHistory::is_partial),
+          optional("filters_tag", &CursorHistory::filters_tag)};
 
 template <>
 inline constexpr auto kFields<OriginHistoryResponse> =

@@ -90,7 +90,7 @@ bool PeerDispatcher::dispatch(Now now, const PeerEnvelope& envelope, InboundMess
         case PeerKind::repair_request: return on_repair_request(envelope);
         case PeerKind::repair_reply: return on_repair_reply(now, envelope, message);
         case PeerKind::log_ends: return on_log_ends(now, envelope);
-        case PeerKind::last_ends: return !are_both_admitted(envelope) || to_.last_ends.on_message(envelope.payload);
+        case PeerKind::last_ends: return true;
 
         case PeerKind::open_transactions:
         case PeerKind::marker_orders:

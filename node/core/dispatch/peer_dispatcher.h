@@ -12,7 +12,6 @@
 #include "node/core/groups/transactions/transaction_service.h"
 #include "node/core/health/log_integrity.h"
 #include "node/core/health/monitor.h"
-#include "node/core/links/last_ends.h"
 #include "node/core/replication/stream/stream_lane.h"
 #include "node/core/startup/incarnations.h"
 #include "node/core/startup/join_service.h"
@@ -39,7 +38,6 @@ struct PeerReceivers {
     PurgeService& purges;
     TransactionService& transactions;
     CompactService& compactions;
-    LastEnds& last_ends;
 };
 
 class PeerDispatcher {

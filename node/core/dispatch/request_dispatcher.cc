@@ -72,6 +72,15 @@ void RequestDispatcher::serve_list_offsets(Now now, const ConnectionId& from, st
     to_.fetch.on_list_offsets(now, from, correlation_id, request);
 }
 
+void RequestDispatcher::serve_delete_topic(Now now, const ConnectionId& from, std::uint64_t correlation_id,
+                                           const DeleteTopicRequest& request) {
+    const auto deletion = [this, from, correlation_id](Now later, std::string_view topic) {
+        if (lifecycle_.is_shutting_down()) return responder_.reject(from, correlation_id, stopping(options_));
+        to_.topics.on_delete(later, from, correlation_id, {topic});
+    };
+    to_.links.deletions().announce(now, from, correlation_id, request.topic, deletion);
+}
+
 auto RequestDispatcher::link_handlers(const Now& now, const ConnectionId& from, const std::uint64_t& id) {
     return Overloaded{
         [&](const OriginCursorsRequest& body) {
@@ -141,7 +150,7 @@ void RequestDispatcher::serve(Now now, const ConnectionId& from, const Request& 
             if (admit_admin(from, id)) to_.topics.on_alter(now, from, id, body);
         },
         [&](const DeleteTopicRequest& body) {
-            if (admit_admin(from, id)) to_.topics.on_delete(now, from, id, body);
+            if (admit_admin(from, id)) serve_delete_topic(now, from, id, body);
         },
         [&](const RecoverTopicRequest& body) {
             if (admit_admin(from, id)) to_.recovery.on_recover_topic(now, from, id, body);

@@ -91,6 +91,8 @@ class RequestDispatcher {
     void serve(Now now, const ConnectionId& from, const Request& request, InboundMessage& message);
     // The handlers of the requests that links make, and of those about links. They refer to the arguments.
     auto link_handlers(const Now& now, const ConnectionId& from, const std::uint64_t& id);
+    void serve_delete_topic(Now now, const ConnectionId& from, std::uint64_t correlation_id,
+                            const DeleteTopicRequest& request);
     void serve_list_offsets(Now now, const ConnectionId& from, std::uint64_t correlation_id,
                             const ListOffsetsRequest& request);
     // Each of these includes the one before it, and rejects the request if it returns false.

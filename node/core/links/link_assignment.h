@@ -15,7 +15,6 @@ namespace sedge::node {
 class LinkAssignment final : public LinkBoard {
   public:
     static constexpr std::uint64_t kReviewIntervalMs = 250;
-    static constexpr std::size_t kMaxLastEnds = 65'536;  // between two turns of the shell
 
     LinkAssignment(const BrokerOptions& options, const Lifecycle& lifecycle, const Cluster& cluster,
                    LinkKeyring& keyring, const LinkDirectory& directory, LinkStatuses& statuses,
@@ -36,14 +35,6 @@ class LinkAssignment final : public LinkBoard {
     std::uint64_t version() const override { return version_; }
     std::vector<AssignedLink> assigned() const override { return assigned_; }
     void report(Now now, LinkStatus status) override;
-    std::vector<FinalEnd> take_last_ends() override { return std::exchange(last_ends_, {}); }
-    void on_last_end(const FinalEnd& end) {
-        if (!assigned_.empty() && last_ends_.size() < kMaxLastEnds) last_ends_.push_back(end);
-    }
-    std::vector<FreshDeletion> take_deletions() override { return std::exchange(deletions_, {}); }
-    void on_deletion(FreshDeletion deletion) {
-        if (!assigned_.empty() && deletions_.size() < kMaxLastEnds) deletions_.push_back(std::move(deletion));
-    }
 
   private:
     std::vector<AssignedLink> unseal_links(Now now);
@@ -59,8 +50,6 @@ class LinkAssignment final : public LinkBoard {
     NodeId runner_;
     bool is_running_ = false;
     std::vector<AssignedLink> assigned_;
-    std::vector<FinalEnd> last_ends_;
-    std::vector<FreshDeletion> deletions_;
     std::uint64_t version_ = 0;
     std::uint64_t reviewed_version_ = 0;  // of the directory
     std::uint64_t next_review_ms_ = UINT64_MAX;

@@ -26,19 +26,6 @@ struct AssignedLink {
     bool operator==(const AssignedLink&) const = default;
 };
 
-// Where a partition ended when its topic was deleted.
-struct FinalEnd {
-    PartitionId partition;
-    Offset end;
-};
-
-// A topic that had records, and was deleted just now while this link pushed it.
-struct FreshDeletion {
-    std::uint64_t link = 0;
-    TopicId topic;
-    std::string name;
-};
-
 class LinkBoard {
   public:
     virtual ~LinkBoard() = default;
@@ -56,10 +43,6 @@ class LinkBoard {
     // once a second for each link, and as soon as its state changes. The core shows the status in list_links, health
     // and metrics on every node, and lets retention pass the offsets that are `sent`.
     virtual void report(Now now, LinkStatus status) = 0;
-    // Those of pushed topics that have come since the last call. Cheap enough for each loop iteration.
-    virtual std::vector<FinalEnd> take_last_ends() = 0;
-    // Likewise. One deletion comes several times.
-    virtual std::vector<FreshDeletion> take_deletions() = 0;
 };
 
 }  // namespace sedge::node

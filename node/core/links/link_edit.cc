@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/core/links/deleted_list.h"
 #include "schema/util/printable.h"
 
 namespace sedge::node {
@@ -58,6 +59,13 @@ void set_starts(const LinkEdit& edit, const LinkDefinition& old, LinkDefinition&
     memory.push_starts = starts.size() <= limits::kMaxLinkStarts ? std::optional(starts) : std::nullopt;
 }
 
+std::string left_session_text(const LinkDefinition& old, const LinkDefinition& link) {
+    const std::string &former = link.memory.subscribed_as, &next = link.remote.client_id;
+    if (former.empty() || next == old.remote.client_id || next == former) return {};
+    return "the broker keeps what it has queued for the former client id '" + printable(former) +
+           "'; to get that, give the link this --remote-client-id again";
+}
+
 // False if the register has no space for the link.
 bool store_link(const StoredLink& link, LinkRegister& value) {
     LinkRegister next = value;
@@ -90,6 +98,7 @@ Result<LinkResponse> note_link(const LinkEdit& edit, LinkRegister& value) {
     if (!edit.noted.subscribed_as.empty()) memory.subscribed_as = edit.noted.subscribed_as;
     if (!edit.noted.far_id.empty()) memory.far_id = edit.noted.far_id;
     if (!memory.pull_starts) memory.pull_starts = edit.noted.pull_starts;
+    for (const DeletedSource& each : edit.noted.deleted) note_deleted(each, memory.deleted);
     if (link == *old) return LinkResponse{link.definition, false};
     if (!store_link(link, value)) return links_are_full();
     return LinkResponse{link.definition};
@@ -131,14 +140,21 @@ Result<LinkResponse> put_link(const LinkEdit& edit, const LinkKeyring& keyring, 
     set_starts(edit, old != nullptr ? old->definition : LinkDefinition{}, link.definition);
     if (old != nullptr && old->definition.remotes != link.definition.remotes) memory.subscribed_as = memory.far_id = "";
     if (link.definition.pull.empty()) memory.subscribed_as.clear();
+    std::erase_if(memory.deleted, [&link](const DeletedSource& each) {
+        const std::vector<std::string>& copied = each.is_pull ? link.definition.pull : link.definition.push;
+        return each.topic.empty() ? copied.empty() : !link_matches(copied, each.topic);
+    });
+    std::string warning = old != nullptr ? left_session_text(old->definition, link.definition) : "";
     if (!store_link(link, value)) {
         memory.push_starts.reset();
         if (!store_link(link, value)) return links_are_full();
     }
-    const char* warning = edit.ends && !memory.push_starts ? "the mesh cannot store where these partitions end, so the "
-                                                             "records' timestamps decide where the link begins"
-                                                           : "";
-    return LinkResponse{std::move(link.definition), true, warning};
+    if (edit.ends && !memory.push_starts) {
+        warning += warning.empty() ? "" : "; ";
+        warning +=
+            "the mesh cannot store where these partitions end, so the records' timestamps decide where the link begins";
+    }
+    return LinkResponse{std::move(link.definition), true, std::move(warning)};
 }
 
 }  // namespace

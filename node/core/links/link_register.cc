@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "node/core/consensus/register_codec.h"
+#include "node/core/links/deleted_list.h"
 #include "schema/batch/crc32c.h"
 #include "schema/codec/link_messages.h"
 #include "schema/mqtt/topic_names.h"
@@ -82,6 +83,7 @@ bool read_dropped_filter(MsgpackReader& reader, DroppedFilter& out) {
 
 LinkDefinition shown_link(LinkDefinition link) {
     link.memory.push_starts = link.memory.pull_starts = std::nullopt;
+    link.memory.deleted.clear();
     return link;
 }
 
@@ -126,6 +128,13 @@ bool LinkRegister::make_fit() {
     for (StoredLink& each : bare.links) each.definition.memory = {};
     const std::size_t most =
         kMaxBytes + std::min(encode_link_register(*this).size() - encode_link_register(bare).size(), kFreeMemoryBytes);
+    const auto deleted_count = [](const StoredLink& each) {
+        return std::ranges::count_if(each.definition.memory.deleted,
+                                     [](const DeletedSource& one) { return !one.topic.empty(); });
+    };
+    while (!links.empty() && encode_link_register(*this).size() > most) {
+        if (!fold_deleted(std::ranges::max_element(links, {}, deleted_count)->definition.memory.deleted)) break;
+    }
     while (dropped.size() > kMaxDroppedFilters || encode_link_register(*this).size() > most) {
         if (dropped.empty()) return false;
         dropped.erase(dropped.begin());

@@ -69,7 +69,7 @@ struct LinkRegister {
     // Adds the link, or replaces the one of its name.
     void set(StoredLink link);
     void erase(std::string_view name);
-    // False if the definitions alone exceed kMaxBytes.
+    // Deleted sources give way first. False if the definitions alone exceed kMaxBytes.
     bool make_fit();
     void count_change(std::uint64_t change_id);
 

@@ -29,7 +29,8 @@ void add_link_problems(Now now, const LinkDirectory& directory, const LinkStatus
         if (status.gaps.records > 0 && now.wall_ms < status.gaps.last_ms + kGapProblemMs) {
             all.push_back(
                 {HealthKind("link_gap"), link.name,
-                 "the source dropped " + std::to_string(status.gaps.records) +
+                 "the source dropped " + std::string(status.doubted_records != 0 ? "up to " : "") +
+                     std::to_string(status.gaps.records) +
                      " records before the link could copy them, by retention, compaction, a purge or the deletion of "
                      "their topic" +
                      (remote_kind_of(link) == RemoteKind::sedge

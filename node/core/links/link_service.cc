@@ -1,5 +1,6 @@
 #include "node/core/links/link_service.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "node/core/base/feature_level.h"
@@ -22,6 +23,12 @@ std::vector<CopiedRange> ends_of_topic(const TopicInfo& topic, const std::string
                 {source_tag(topic.id, each.partition), knows_epoch ? each.epoch : Epoch{UINT32_MAX}, {}, end});
     }
     return ends;
+}
+
+bool is_valid_note(const DeletedSource& source) {
+    const bool is_named_well =
+        source.topic.empty() ? source.unsent.value_or(0) == 0 : check_topic_name(source.topic).ok();
+    return is_named_well && source.logs.size() <= limits::kMaxPartitionsPerTopic;
 }
 
 std::string link_endpoint_of(std::string_view remote) {
@@ -96,12 +103,14 @@ void LinkService::on_request(Now now, const ConnectionId& from, std::uint64_t co
     if (std::max(memory.session_mesh.size(), memory.far_id.size()) > limits::kMaxMeshIdBytes ||
         memory.subscribed_as.size() > limits::kMaxRemoteTextBytes ||
         !is_utf8(as_bytes(memory.session_mesh + " " + memory.subscribed_as + " " + memory.far_id)) ||
+        !std::ranges::all_of(memory.deleted, is_valid_note) ||
         (memory.pull_starts && memory.pull_starts->size() > limits::kMaxLinkStarts))
         status = {ErrorCode::invalid_config, "a link's memory exceeds its limits"};
     if (!status.ok()) return responder_.reject(from, correlation_id, std::move(status));
     LinkEdit edit{
         .kind = LinkEdit::Kind::note, .name = std::string(request.link), .noted_id = request.id, .noted = memory};
     edit.noted.mesh_id = options_.mesh_id;
+    for (DeletedSource& each : edit.noted.deleted) each.noted_ms = now.wall_ms;
     propose(now, from, correlation_id, std::move(edit));
 }
 

@@ -22,9 +22,13 @@ void limit_link_stall(std::optional<LinkStall>& stall, std::size_t message_bytes
     cut_link_text(stall->message, message_bytes);
 }
 
-// A runner cannot find the gap of a deleted topic again, so the last gaps are stored as the marks of no topic.
+// A runner cannot find some gaps again, such as that of a lost session, so the last gaps are stored as the marks of no
+// topic.
 SentOffsets::Key gap_count_key(std::uint64_t link) { return {link, {TopicId{}, PartitionIndex{0}}}; }
 SentOffsets::Key gap_time_key(std::uint64_t link) { return {link, {TopicId{}, PartitionIndex{1}}}; }
+
+// Doubted records must not outlast the doubt, and the time may be theirs.
+LinkGaps certain_gaps(const LinkStatus& status) { return status.doubted_records == 0 ? status.gaps : LinkGaps{}; }
 
 }  // namespace
 
@@ -37,7 +41,7 @@ void LinkStatuses::update(Now now, LinkStatus status, bool has_topics) {
         std::map<SentOffsets::Key, Offset> stored = stored_.all();
         known.summary.gaps = {stored[gap_count_key(status.id)].value, stored[gap_time_key(status.id)].value};
     }
-    const auto earlier = known.summary.gaps;
+    const auto earlier = certain_gaps(known.summary);
     if (earlier.last_ms > status.gaps.last_ms + kGapTimeStepMs && now.wall_ms < earlier.last_ms + kStoreGapsForMs)
         status.gaps = earlier;
     if (known.summary.state != LinkState::stalled) known.stalled_ms = now.monotonic_ms;
@@ -54,7 +58,8 @@ void LinkStatuses::update(Now now, LinkStatus status, bool has_topics) {
             known.sent[{topic.topic_id, each.partition}] = each.sent;
     }
     known.topics = std::move(topics);
-    if (stored_.may_store(now) || known.summary.gaps.last_ms > earlier.last_ms + kGapTimeStepMs) store_sent(now);
+    if (stored_.may_store(now) || certain_gaps(known.summary).last_ms > earlier.last_ms + kGapTimeStepMs)
+        store_sent(now);
 }
 
 void LinkStatuses::store_sent(Now now) {
@@ -73,7 +78,7 @@ void LinkStatuses::store_sent(Now now) {
                                                     : std::ranges::count(holding, link) == 0;
     });
     for (const auto& [link, known] : known_) {
-        const auto& [records, last_ms] = known.summary.gaps;
+        const auto [records, last_ms] = certain_gaps(known.summary);
         if (records == 0 || now.wall_ms >= last_ms + kStoreGapsForMs) continue;
         sent[gap_count_key(link)] = Offset{records};
         sent[gap_time_key(link)] = Offset{last_ms - last_ms % kGapTimeStepMs};
@@ -83,7 +88,7 @@ void LinkStatuses::store_sent(Now now) {
 
 void LinkStatuses::on_new_runner() {
     for (auto& [id, known] : known_) {
-        const auto gaps = std::exchange(known.summary, {}).gaps;
+        const auto gaps = certain_gaps(std::exchange(known.summary, {}));
         known.summary.gaps = gaps;
         known.topics.clear();
     }

@@ -9,7 +9,7 @@
 #include "node/core/base/core_context.h"
 #include "node/core/base/limit_table.h"
 #include "node/core/base/part.h"
-#include "node/core/links/last_ends.h"
+#include "node/core/links/deletion_notes.h"
 #include "node/core/links/link_report.h"
 #include "node/core/links/link_service.h"
 #include "node/core/links/link_survey.h"
@@ -20,8 +20,8 @@ namespace sedge::node {
 class Links final : public Part, public ProblemSource {
   public:
     Links(const CoreContext& context, Responder& responder, WriteQueue& writes, Cluster& cluster,
-          const VoterManager& voters, const UserDirectory& users, PeerSender& peers, Forwarder& forwarder,
-          SentOffsets& sent, OwnRequests& requests)
+          const VoterManager& voters, const UserDirectory& users, Forwarder& forwarder, SentOffsets& sent,
+          OwnRequests& requests)
         : catalogue_(context.catalogue),
           keyring_(context.options.security),
           directory_(context.lifecycle, cluster),
@@ -31,13 +31,13 @@ class Links final : public Part, public ProblemSource {
           assignment_(context.options, context.lifecycle, cluster, keyring_, directory_, statuses_, context.remarks),
           survey_(context.options, context.lifecycle, responder, cluster, forwarder, directory_, statuses_,
                   assignment_),
-          last_ends_(cluster, peers, directory_, assignment_) {}
+          deletions_(context.catalogue, cluster, responder, requests, directory_) {}
 
     const LinkDirectory& directory() const { return directory_; }
     LinkService& edits() { return edits_; }
     LinkSurvey& survey() { return survey_; }
     LinkBoard& board() { return assignment_; }
-    LastEnds& last_ends() { return last_ends_; }
+    DeletionNotes& deletions() { return deletions_; }
     const LogHolds& holds() const { return statuses_; }
 
     void on_start(const Startup& startup) override { load(startup.now); }
@@ -55,11 +55,11 @@ class Links final : public Part, public ProblemSource {
         proposer_.on_tick(now);
         assignment_.on_tick(now);
         survey_.on_tick(now);
-        last_ends_.on_tick(now);
+        deletions_.on_tick(now);
     }
     std::uint64_t next_tick_ms() const override {
         return std::min({directory_.next_tick_ms(), proposer_.next_tick_ms(), assignment_.next_tick_ms(),
-                         survey_.next_tick_ms(), last_ends_.next_tick_ms()});
+                         survey_.next_tick_ms(), deletions_.next_tick_ms()});
     }
     void add_problems(Now now, std::vector<HealthProblem>& all) const override {
         add_link_problems(now, directory_, statuses_, keyring_, all);
@@ -86,7 +86,7 @@ class Links final : public Part, public ProblemSource {
     LinkStatuses statuses_;
     LinkAssignment assignment_;
     LinkSurvey survey_;
-    LastEnds last_ends_;
+    DeletionNotes deletions_;
 };
 
 }  // namespace sedge::node

@@ -63,7 +63,7 @@ enum class PeerKind : std::uint8_t {
     load_report = 91,         // load_messages.h; feature level 2
     clock_request = 100,      // no payload; feature level 3
     clock_reading = 101,      // forward_messages.h; feature level 3
-    last_ends = 102,          // log_ends_message.h, see last_ends.h; feature level 3
+    last_ends = 102,          // only release 0.3 sends it; it is ignored
     check_question = 103,     // register_checks.h; feature level 3
     check_answer = 104,       // register_checks.h; feature level 3
 };

@@ -1,81 +1,192 @@
 #include "node/gateway/link/deleted_sources.h"
 
 #include <algorithm>
+#include <cassert>
+#include <utility>
 
 namespace sedge::gateway::link {
 namespace {
 
 constexpr std::size_t kMaxDeletedTopics = 1'000;
 constexpr std::uint64_t kReportDeletedForMs = 3'600'000;
+constexpr std::uint64_t kPatiencesForEnds = 2;
 
 }  // namespace
 
-// The two figures may count the same records, since a copy forgets its end when the topic seems shorter.
-std::uint64_t DeletedSources::Deleted::unsent_records() const {
-    if (is_unseen) return 1;
-    std::uint64_t records = 0;
-    for (std::size_t i = 0; i < last_ends.size(); ++i)
-        records += last_ends[i] - std::min(last_ends[i], i < seen_ends.size() ? seen_ends[i] : Offset{});
-    return name.empty() ? 0 : std::max(records, lag_records);
-}
+DeletedSources::DeletedSources(const LinkRoute& route)
+    : route_(route),
+      question_(route.receiver.channel),
+      question_trouble_(route.tuning),
+      notes_(route.link, route.tuning, (route.is_pull() ? route.receiver : route.source).channel) {}
+
+// --- What is known ---
 
 // At the limit a topic gives way that has lost nothing.
-DeletedSources::Deleted* DeletedSources::find(const TopicId& id, bool may_add) {
-    if (const auto known = std::ranges::find(deleted_, id, &Deleted::id); known != deleted_.end()) return &*known;
-    if (!may_add) return nullptr;
-    if (deleted_.size() >= kMaxDeletedTopics) {
-        const auto whole = std::ranges::find(deleted_, 0U, &Deleted::unsent_records);
+DeletedSources::Deleted* DeletedSources::find_or_add(std::uint64_t now_ms, const TopicId& id, const std::string& name) {
+    if (!deleted_.contains(id) && deleted_.size() >= kMaxDeletedTopics) {
+        const auto whole = std::ranges::find_if(deleted_, [&](const auto& each) {
+            return unsent_records(each.second, now_ms) == 0 && remembered(each.first) == nullptr;
+        });
         if (whole == deleted_.end()) return nullptr;
         deleted_.erase(whole);
     }
-    return &deleted_.emplace_back(Deleted{id});
+    return &deleted_.try_emplace(id, Deleted{name, now_ms}).first->second;
 }
 
-void DeletedSources::add(std::uint64_t now_ms, const TopicCopy& topic, bool is_unwatched) {
-    Deleted* deleted = find(topic.pair().source_id, true);
+const DeletedSource* DeletedSources::remembered(const TopicId& id) const {
+    const std::vector<DeletedSource>& all = route_.link.memory.deleted;
+    const auto found = std::ranges::find_if(
+        all, [&](const DeletedSource& each) { return each.id == id && each.is_pull == route_.is_pull(); });
+    return found == all.end() ? nullptr : &*found;
+}
+
+void DeletedSources::add(std::uint64_t now_ms, const TopicCopy& topic) {
+    Deleted* deleted = find_or_add(now_ms, topic.pair().source_id, topic.pair().source);
     if (deleted == nullptr) return;
-    deleted->name = topic.pair().source;
-    deleted->at_ms = now_ms;
-    deleted->lag_records = std::max<std::uint64_t>(topic.unsent_records(), is_unwatched ? 1 : 0);
-    for (const auto& copy : topic.partitions()) deleted->seen_ends.push_back(copy->end());
+    deleted->lacks_end = topic.was_unwatched();
+    deleted->logs.clear();
+    for (const auto& copy : topic.partitions()) {
+        const std::optional<Offset> sent = copy->sent_end();
+        // A copy forgets its end when the topic seems shorter.
+        const Offset end = std::max(copy->end(), sent.value_or(Offset{}) + copy->lag_records());
+        deleted->logs.push_back({Offset{end.value - copy->lag_records()}, end, sent, copy->is_settled()});
+    }
 }
 
-void DeletedSources::add_unseen(std::uint64_t now_ms, const TopicId& id, const std::string& name) {
-    Deleted* deleted = find(id, true);
-    if (deleted == nullptr || !deleted->name.empty()) return;
-    deleted->name = name;
-    deleted->at_ms = now_ms;
-    deleted->is_unseen = true;
+void DeletedSources::on_listed(const std::vector<ListedTopic>& listed) {
+    listed_.emplace();
+    for (const ListedTopic& each : listed) {
+        listed_->insert(each.id);
+        deleted_.erase(each.id);
+    }
 }
 
-void DeletedSources::on_last_end(const PartitionId& partition, Offset end, bool is_copied) {
-    const std::size_t index = partition.partition.value;
-    Deleted* deleted = index < limits::kMaxLinkPartitions ? find(partition.topic, is_copied) : nullptr;
+void DeletedSources::follow(std::uint64_t now_ms, const DeletedSource& source) {
+    if (listed_ ? listed_->contains(source.id) : !source.unsent) return;
+    Deleted* deleted = find_or_add(now_ms, source.id, source.topic);
     if (deleted == nullptr) return;
-    deleted->last_ends.resize(std::max(deleted->last_ends.size(), index + 1));
-    deleted->last_ends[index] = std::max(deleted->last_ends[index], end);
+    if (source.unsent) {
+        const LinkGaps stored{*source.unsent, source.noted_ms};
+        if (deleted->stored != stored)
+            *deleted = {.name = source.topic, .since_ms = now_ms, .was_remembered = true, .stored = stored};
+        return;
+    }
+    deleted->was_remembered = true;
+    deleted->lacks_end = !std::ranges::all_of(source.logs, &DeletedLog::is_final);
+    deleted->logs.resize(std::max(deleted->logs.size(), source.logs.size()));
+    for (std::uint32_t i = 0; i < source.logs.size(); ++i) {
+        Log& log = deleted->logs[i];
+        const Offset link_start = route_.noted_start(source_tag(source.id, PartitionIndex{i})).end;
+        log.start = std::max({log.start, source.logs[i].start, link_start});
+        log.end = std::max(log.end, source.logs[i].end);
+    }
 }
 
-void DeletedSources::review(std::uint64_t now_ms, const std::vector<ListedTopic>& listed) {
-    std::erase_if(deleted_, [&](const Deleted& each) {
-        if (each.name.empty()) return false;
-        const auto found = std::ranges::lower_bound(listed, each.name, {}, &ListedTopic::name);
-        return (found != listed.end() && found->id == each.id) || now_ms >= each.at_ms + kReportDeletedForMs;
+// --- The count ---
+
+std::uint64_t DeletedSources::ends_due_ms(const Deleted& deleted) const {
+    return deleted.since_ms + (route_.is_pull() ? 0 : kPatiencesForEnds * route_.tuning.patience_ms);
+}
+
+std::uint64_t DeletedSources::unsent_records(const Deleted& deleted, std::uint64_t now_ms) const {
+    if (deleted.stored) return deleted.stored->records;
+    std::uint64_t records = 0;
+    for (const Log& each : deleted.logs) records += each.unsent();
+    return std::max<std::uint64_t>(records, deleted.lacks_end && now_ms >= ends_due_ms(deleted) ? 1 : 0);
+}
+
+bool DeletedSources::is_counted(const Deleted& deleted, std::uint64_t now_ms) const {
+    return std::ranges::none_of(deleted.logs, &Log::is_in_doubt) &&
+           (!deleted.lacks_end || now_ms >= ends_due_ms(deleted));
+}
+
+void DeletedSources::poll(Moment& moment, bool is_connected) {
+    for (const DeletedSource& each : route_.link.memory.deleted) {
+        if (each.is_pull == route_.is_pull()) follow(moment.now_ms(), each);
+    }
+    // The memory has let it go, or has added it to the sum of those that have found no space.
+    std::erase_if(deleted_, [&](const auto& entry) {
+        const auto& [id, deleted] = entry;
+        return remembered(id) == nullptr &&
+               (deleted.was_remembered || moment.has_reached(deleted.since_ms + kReportDeletedForMs));
     });
+    if (is_connected || route_.is_pull()) ask_receiver(moment);
+    take_notes(moment);
+}
+
+void DeletedSources::ask_receiver(Moment& moment) {
+    if (question_.is_pending()) return;
+    for (const auto& [id, deleted] : deleted_) {
+        const auto log = std::ranges::find_if(deleted.logs, &Log::is_in_doubt);
+        if (log == deleted.logs.end()) continue;
+        if (!moment.has_reached(question_trouble_.due_ms())) return;
+        const PartitionIndex partition{static_cast<std::uint32_t>(log - deleted.logs.begin())};
+        const std::string target = route_.target_of(deleted.name);
+        RequestBody request = OriginHistoryRequest{target, partition, {source_tag(id, partition)}};
+        if (route_.receiver.is_release_0_2)
+            request = OriginCursorsRequest{target, partition, route_.source.mesh_id, deleted.name};
+        return question_.start(
+            request, [this, topic = id, partition](const Reply& reply) { on_cursors(topic, partition, reply); });
+    }
+}
+
+// A receiver that refuses the question for good has nothing that the link could count on.
+void DeletedSources::on_cursors(const TopicId& id, PartitionIndex partition, const Reply& reply) {
+    const ErrorCode code = reply.status().code;
+    if (is_retriable(code) || is_maybe_done(code))
+        return question_trouble_.on_error(reply.now_ms, route_.receiver.side, reply.status());
+    question_trouble_.on_success();
+    const auto deleted = deleted_.find(id);
+    if (deleted == deleted_.end() || partition.value >= deleted->second.logs.size()) return;
+    ReceiverHistory history;
+    if (const auto* old = std::get_if<OriginCursorsResponse>(&reply.body)) history = ReceiverHistory(*old);
+    if (const auto* told = std::get_if<OriginHistoryResponse>(&reply.body)) history = ReceiverHistory(*told);
+    history.keep_own(route_, id, {});
+    const std::vector<EpochEnd> epochs = history.epochs_of(source_tag(id, partition));
+    Log& log = deleted->second.logs[partition.value];
+    if (!epochs.empty()) log.sent = std::max(log.sent.value_or(Offset{}), epochs.back().end);
+    log.is_compared = true;
+}
+
+void DeletedSources::take_notes(Moment& moment) {
+    const std::uint64_t now_ms = moment.now_ms();
+    LinkMemory news;
+    const auto note = [&](const TopicId& id, const std::string& name, std::uint64_t unsent) {
+        news.deleted.push_back({.id = id, .topic = name, .is_pull = route_.is_pull(), .unsent = unsent});
+    };
+    for (const DeletedSource& each : route_.link.memory.deleted) {
+        if (each.is_pull == route_.is_pull() && each.unsent && listed_ && listed_->contains(each.id))
+            note(each.id, each.topic, 0);
+    }
+    for (const auto& [id, deleted] : deleted_) {
+        if (deleted.stored) {
+            assert(deleted.was_remembered);
+            if (moment.has_reached(deleted.since_ms + kReportDeletedForMs)) note(id, deleted.name, 0);
+            continue;
+        }
+        // The announcement may still be on its way to this node.
+        if ((deleted.lacks_end || !deleted.was_remembered) && !moment.has_reached(ends_due_ms(deleted))) continue;
+        const std::uint64_t unsent = unsent_records(deleted, now_ms);
+        if (is_counted(deleted, now_ms) && (deleted.was_remembered || unsent != 0)) note(id, deleted.name, unsent);
+    }
+    if (!news.deleted.empty() && notes_.may_note(moment)) notes_.note(std::move(news));
 }
 
 void DeletedSources::add_to(LinkStatus& status, std::uint64_t now_ms, std::uint64_t wall_ms) const {
-    for (const Deleted& deleted : deleted_) {
-        const std::uint64_t records = deleted.unsent_records();
+    for (const auto& [id, deleted] : deleted_) {
+        const std::uint64_t records = unsent_records(deleted, now_ms);
         if (records == 0) continue;
-        const auto is_it = [&](const LinkTopicStatus& each) {
-            return each.topic == deleted.name && each.is_pull == route_.is_pull();
+        if (std::ranges::any_of(deleted.logs, &Log::is_in_doubt)) status.doubted_records += records;
+        const auto is_it = [this, &name = deleted.name](const LinkTopicStatus& each) {
+            return each.topic == name && each.is_pull == route_.is_pull();
         };
         auto topic = std::ranges::find_if(status.topics, is_it);
-        if (topic == status.topics.end())
+        if (topic == status.topics.end() && !deleted.name.empty())
             topic = status.topics.insert(topic, {deleted.name, route_.target_of(deleted.name), route_.is_pull()});
-        topic->gaps = {topic->gaps.records + records,
-                       std::max(topic->gaps.last_ms, wall_ms - std::min(wall_ms, now_ms - deleted.at_ms))};
+        LinkGaps& gaps = topic == status.topics.end() ? status.gaps : topic->gaps;
+        const std::uint64_t found_ms =
+            deleted.stored ? deleted.stored->last_ms : wall_ms - std::min(wall_ms, now_ms - deleted.since_ms);
+        gaps = {gaps.records + records, std::max(gaps.last_ms, found_ms)};
     }
 }
 

@@ -29,6 +29,7 @@ void Flow::on_disconnect() {
     reader_.cancel_all();
     writer_.cancel_all();
     watch_.on_disconnect();
+    deleted_.on_disconnect();
     for (auto& [name, topic] : topics_) topic.on_disconnect();
     backlog_priority_.reset();
 }
@@ -43,10 +44,15 @@ void Flow::forget_topics() {
 // --- Topics ---
 
 void Flow::survey(Moment& moment, bool is_connected, std::size_t other_partitions) {
+    if (route_.link.paused) forget_hidden_topics();
+    deleted_.poll(moment, is_connected);
     if (route_.is_pull() && !is_connected) return;
     for (auto& [name, topic] : topics_)
         if (topic.take_source_doubt()) survey_.hurry();
-    if (const auto listed = survey_.poll(moment)) adopt(moment.now_ms(), *listed, other_partitions);
+    if (const auto listed = survey_.poll(moment)) {
+        adopt(moment.now_ms(), *listed, other_partitions);
+        deleted_.poll(moment, is_connected);
+    }
 
     const std::uint64_t far_ms = 2 * route_.tuning.keep_alive_ms * std::max<std::size_t>(topics_.size(), 1);
     const std::uint64_t local_ms = route_.tuning.survey_ms * (1 + topics_.size() / kLocalTopicsPerSurvey);
@@ -63,16 +69,8 @@ void Flow::survey(Moment& moment, bool is_connected, std::size_t other_partition
     }
 }
 
-bool Flow::is_copied(const TopicId& topic) const {
-    return std::ranges::any_of(topics_, [&](const auto& entry) { return entry.second.pair().source_id == topic; });
-}
-
-void Flow::on_last_end(const PartitionId& partition, Offset end) {
-    deleted_.on_last_end(partition, end, is_copied(partition.topic));
-}
-
-void Flow::on_deletion(std::uint64_t now_ms, const TopicId& topic, const std::string& name) {
-    if (!is_copied(topic)) deleted_.add_unseen(now_ms, topic, name);
+void Flow::forget_hidden_topics() {
+    if (std::erase_if(topics_, [](const auto& entry) { return entry.second.is_hidden(); }) != 0) copies_.clear();
 }
 
 void Flow::adopt(std::uint64_t now_ms, const std::vector<ListedTopic>& listed, std::size_t other_partitions) {
@@ -81,14 +79,19 @@ void Flow::adopt(std::uint64_t now_ms, const std::vector<ListedTopic>& listed, s
         const auto found = std::ranges::lower_bound(listed, name, {}, &ListedTopic::name);
         return found != listed.end() && found->name == name ? &*found : nullptr;
     };
-    std::erase_if(topics_, [&](const auto& entry) {
-        const ListedTopic* info = find(entry.first);
-        if (info != nullptr && info->id == entry.second.pair().source_id) return false;
-        deleted_.add(now_ms, entry.second, was_away_);
-        return true;
-    });
+    for (auto each = topics_.begin(); each != topics_.end();) {
+        auto& [name, topic] = *each;
+        const ListedTopic* info = find(name);
+        const bool is_listed = info != nullptr && info->id == topic.pair().source_id;
+        if (!is_listed) topic.on_unlisted(was_away_);
+        // A far mesh does not list a topic that the user may no longer read. One that the link names stalls it anyway.
+        const bool may_be_hidden = info == nullptr && route_.source.side == Side::far && !topic.is_known_deleted() &&
+                                   std::ranges::count(survey_.patterns(), name) == 0;
+        if (!is_listed && !may_be_hidden) deleted_.add(now_ms, topic);
+        each = is_listed || may_be_hidden ? std::next(each) : topics_.erase(each);
+    }
     was_away_ = false;
-    deleted_.review(now_ms, listed);
+    deleted_.on_listed(listed);
     const auto before = std::exchange(left_out_, {});
     const auto leave_out = [&](const std::string& name, const char* reason, std::string message) {
         const auto known = before.find(name);

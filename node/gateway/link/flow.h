@@ -33,8 +33,6 @@ class Flow {
     void on_disconnect();
     // The far side is another mesh than before.
     void forget_topics();
-    void on_last_end(const PartitionId& partition, Offset end);
-    void on_deletion(std::uint64_t now_ms, const TopicId& topic, const std::string& name);
 
     // The highest priority of the records that wait for the line, as of the last copy().
     std::optional<std::uint32_t> backlog_priority() const { return backlog_priority_; }
@@ -57,7 +55,7 @@ class Flow {
     void add_to(LinkStatus& status, std::uint64_t now_ms, std::uint64_t wall_ms) const;
 
   private:
-    bool is_copied(const TopicId& topic) const;
+    void forget_hidden_topics();
     void adopt(std::uint64_t now_ms, const std::vector<ListedTopic>& listed, std::size_t other_partitions);
 
     std::optional<std::uint32_t> find_backlog_priority(Moment& moment) const;

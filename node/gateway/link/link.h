@@ -30,12 +30,6 @@ class Link {
     std::uint64_t id() const { return definition_.id; }
     // `definition` has the same id.
     void alter(const LinkDefinition& definition) { definition_ = definition; }
-    void on_last_end(const PartitionId& partition, Offset end) {
-        if (flows_[0]) flows_[0]->on_last_end(partition, end);
-    }
-    void on_deletion(std::uint64_t now_ms, const TopicId& topic, const std::string& name) {
-        if (flows_[0]) flows_[0]->on_deletion(now_ms, topic, name);
-    }
     // `rivals`: of the other links. `all` includes this one.
     void poll(Moment& moment, const Backlogs& rivals, const All& all);
     Backlogs backlogs() const;

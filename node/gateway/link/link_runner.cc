@@ -27,15 +27,6 @@ void LinkRunner::set_links(const std::vector<LinkDefinition>& links) {
     }
 }
 
-void LinkRunner::on_last_end(const PartitionId& partition, Offset end) {
-    for (const auto& link : links_) link->on_last_end(partition, end);
-}
-
-void LinkRunner::on_deletion(std::uint64_t now_ms, std::uint64_t link, const TopicId& topic, const std::string& name) {
-    const auto found = std::ranges::find(links_, link, &Link::id);
-    if (found != links_.end()) (*found)->on_deletion(now_ms, topic, name);
-}
-
 std::uint64_t LinkRunner::poll(std::uint64_t now_ms) {
     Moment moment(now_ms);
     for (const auto& link : links_) {

@@ -29,10 +29,6 @@ class LinkRunner {
 
     // The links to run from now on, paused ones included. A link whose id stays keeps its connection and its counters.
     void set_links(const std::vector<LinkDefinition>& links);
-    // A partition of a deleted topic of this mesh has ended there.
-    void on_last_end(const PartitionId& partition, Offset end);
-    // A topic that the link pushes has just been deleted with its records. The link may never have seen it.
-    void on_deletion(std::uint64_t now_ms, std::uint64_t link, const TopicId& topic, const std::string& name);
 
     // Reads the sockets and starts requests; take those from `local` afterwards. Call it after set_links(), after
     // responses on `local`, when a socket has news, and at the latest at the monotonic time that it returns.

@@ -39,7 +39,8 @@ struct LinkRoute {
     bool does_source_filter() const { return !source.is_release_0_2 && source.side != Side::system; }
     // Of the partial cursors. Release 0.2 and other systems know only the cursor under the topic's own id.
     std::uint32_t cursor_mark() const {
-        const bool has_marks = remote_kind_of(link) == RemoteKind::sedge && !source.is_release_0_2 && !receiver.is_release_0_2;
+        const bool has_marks =
+            remote_kind_of(link) == RemoteKind::sedge && !source.is_release_0_2 && !receiver.is_release_0_2;
         return !has_marks ? 0 : is_pull() ? kPullMark : kPushMark;
     }
     // MQTT has no compression, and a piece's size must be that on the line.
@@ -49,6 +50,13 @@ struct LinkRoute {
     }
     const std::optional<std::vector<CopiedRange>>& starts() const {
         return is_pull() ? link.memory.pull_starts : link.memory.push_starts;
+    }
+    // Of the source partition with this tag.
+    EpochEnd noted_start(std::uint64_t tag) const {
+        const auto& all = starts();
+        if (!all) return {};
+        const auto found = std::ranges::find(*all, tag, &CopiedRange::source);
+        return found == all->end() ? EpochEnd{} : EpochEnd{found->epoch, found->end};
     }
     std::string target_of(std::string_view topic) const { return link_target_topic(link, topic, source.mesh_id); }
 };

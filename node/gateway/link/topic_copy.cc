@@ -30,7 +30,14 @@ TopicCopy::TopicCopy(const LinkRoute& route, const ListedTopic& source, bool is_
     on_listed(source);
 }
 
+void TopicCopy::on_unlisted(bool was_away) {
+    if (!is_unlisted_) was_unwatched_ = was_away;
+    is_unlisted_ = true;
+    pair_->description_wanted = pair_->descriptions_asked + 1;
+}
+
 void TopicCopy::on_listed(const ListedTopic& source) {
+    is_unlisted_ = false;
     pair_->source_partitions = std::max(pair_->source_partitions, source.partitions);
     for (std::size_t i = 0; i < std::min(partitions_.size(), source.leader_epochs.size()); ++i)
         partitions_[i]->on_leader_epoch(source.leader_epochs[i]);
@@ -83,6 +90,7 @@ void TopicCopy::describe_source() {
     look_.start(DescribeTopicRequest{pair_->source, Operation::read},
                 [this, number = ++pair_->descriptions_asked](const Reply& reply) {
                     looked_ms_ = reply.now_ms;
+                    look_error_ = reply.status().code;
                     const auto* response = std::get_if<TopicResponse>(&reply.body);
                     if (response != nullptr && response->topic.id == pair_->source_id) {
                         pair_->description_known = number;
@@ -278,12 +286,6 @@ bool TopicCopy::is_caught_up() const {
     return std::ranges::all_of(partitions_, &PartitionCopy::is_caught_up) || waits_for_records();
 }
 
-std::uint64_t TopicCopy::unsent_records() const {
-    std::uint64_t lag = 0;
-    for (const auto& copy : partitions_) lag += copy->lag_records();
-    return lag;
-}
-
 LinkTopicStatus TopicCopy::status(std::uint64_t now_ms, std::uint64_t wall_ms) const {
     LinkTopicStatus status{pair_->source, pair_->target, route_.is_pull(), pair_->source_id};
     for (const auto& copy : partitions_) copy->add_to(status, now_ms, wall_ms);
@@ -295,6 +297,8 @@ LinkTopicStatus TopicCopy::status(std::uint64_t now_ms, std::uint64_t wall_ms) c
     if (rival_stall_) status.stall = rival_stall_;
     if (auto stall = pairing_trouble_.stall(now_ms)) status.stall = std::move(stall);
     if (auto stall = look_trouble_.stall(now_ms)) status.stall = std::move(stall);
+    if (is_hidden() && status.stall)
+        status.stall->message += "; to go on without this topic, pause and resume the link";
     return status;
 }
 

@@ -35,6 +35,13 @@ class TopicCopy {
 
     // `source` has this topic's id.
     void on_listed(const ListedTopic& source);
+    // The source has not listed it, so the copy asks why. `was_away`: the link has been disconnected since the listing
+    // before.
+    void on_unlisted(bool was_away);
+    bool is_known_deleted() const { return is_unlisted_ && look_error_ == ErrorCode::unknown_topic; }
+    bool is_hidden() const { return is_unlisted_ && look_error_ == ErrorCode::not_authorized; }
+    // True if nobody can tell what the topic had in the end.
+    bool was_unwatched() const { return was_unwatched_; }
     // Starts the next request, if one is due.
     void poll(Moment& moment, bool is_connected, const Periods& periods);
     std::size_t pending_requests() const { return (look_.is_pending() ? 1U : 0U) + (pairing_.is_pending() ? 1U : 0U); }
@@ -47,7 +54,6 @@ class TopicCopy {
     void give_way_to(std::uint64_t now_ms, const CursorRival* rival);
 
     bool is_caught_up() const;
-    std::uint64_t unsent_records() const;
     LinkTopicStatus status(std::uint64_t now_ms, std::uint64_t wall_ms) const;
 
   private:
@@ -72,6 +78,8 @@ class TopicCopy {
     GrowthBarrier barrier_;
     std::vector<std::pair<std::string, std::string>> config_;  // that a new target inherits
     bool is_source_empty_ = true;
+    bool is_unlisted_ = false, was_unwatched_ = false;
+    ErrorCode look_error_ = ErrorCode::ok;  // of the source's last description
     std::uint64_t looked_ms_ = 0, paired_ms_ = 0;
 
     std::uint32_t idle_looks_ = 0;

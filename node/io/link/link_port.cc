@@ -62,9 +62,6 @@ class LinkPort::Running final : private gateway::link::Dialer {
 
     // The poll before each report also lets a socket notice that its host name has been resolved.
     void turn(Now now, LinkBoard& board) {
-        for (const FinalEnd& each : board.take_last_ends()) runner_.on_last_end(each.partition, each.end);
-        for (const FreshDeletion& each : board.take_deletions())
-            runner_.on_deletion(now.monotonic_ms, each.link, each.topic, each.name);
         if (now.monotonic_ms < next_turn_ms()) return;
         if (std::exchange(has_news_, false) && reports_quickly_)
             next_report_ms_ = std::min(next_report_ms_, now.monotonic_ms + kLinkQuickReportMs);

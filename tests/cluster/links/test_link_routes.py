@@ -5,7 +5,18 @@ import json
 import pytest
 
 from harness import Sedge, wait_until
-from link_support import create_link, expect, numbered, values_of, wait_caught_up, wait_stalled, write
+from harness.users import add_user
+from link_support import (
+    LINK_USER,
+    create_link,
+    expect,
+    numbered,
+    values_of,
+    wait_caught_up,
+    wait_for_link,
+    wait_stalled,
+    write,
+)
 from uplink_proxy import UplinkProxy
 
 
@@ -81,6 +92,73 @@ def test_a_changed_filter_does_not_go_back(site, hub):
     produce(site, *keyed("heat/2"))
     wait_until(lambda: b"heat/2" in values_of(hub, "t"), "the new record")
     assert values_of(hub, "t") == [b"alarm/1", b"heat/2"]
+
+
+@pytest.mark.parametrize("keys", [["--key", "alarm/#", "--key", "heat/#"], []], ids=["wider", "all"])
+@pytest.mark.parametrize("start", [[], ["--from", "end"]], ids=["from start", "from end"])
+def test_a_link_that_is_created_again_continues_whatever_its_filters(site, hub, keys, start):
+    produce(site, *keyed("heat/1", "alarm/1"))
+    create_link(site, "up", hub, "--push", "t", "--key", "alarm/#")
+    wait_caught_up(site, "up")
+    Sedge(site).run("link", "delete", "up")
+    produce(site, *keyed("alarm/2"))
+    create_link(site, "again", hub, "--push", "t", *keys, *start)
+    produce(site, *keyed("heat/2"))
+    wait_until(lambda: b"heat/2" in values_of(hub, "t"), "the new record")
+    assert values_of(hub, "t") == [b"alarm/1", b"alarm/2", b"heat/2"]
+
+
+@pytest.mark.parametrize("filters", [([], ["alarm/#"]), (["alarm/#"], ["door/#"])], ids=["narrowed", "changed"])
+def test_a_replaced_filter_neither_doubles_nor_hides_records_of_the_other_direction(site, hub, filters):
+    def push(keys, *records):
+        create_link(site, "up", hub, "--push", "t", *(f"--key={each}" for each in keys), "--replace")
+        produce(site, *keyed(*records))
+        wait_until(lambda: records[-1].encode() in values_of(hub, "t"), records[-1])
+
+    produce(site, *keyed("alarm/0"))
+    push(filters[0], "alarm/1")
+    push(filters[1], "alarm/2", filters[1][0].replace("#", "3"))
+    create_link(hub, "down", site, "--pull", "t", "--key", "alarm/#")
+    wait_caught_up(hub, "down")
+    assert [each for each in values_of(hub, "t") if each < b"alarm/3"] == [b"alarm/0", b"alarm/1", b"alarm/2"]
+
+
+@pytest.mark.parametrize("wanted", [[], ["--key", "alarm/#", "--key", "heat/#"]], ids=["all", "wider"])
+def test_a_second_route_brings_the_keys_that_a_pull_may_not_read(new_node, keys, hub, wanted):
+    site = new_node("site", keys=keys).start()
+    add_user([site], LINK_USER, [])
+    Sedge(site).run("acl", "allow", LINK_USER, "read", "--topic", "t", "--key", "alarm/#")
+    produce(site, *keyed("heat/1", "alarm/1", "heat/2", "alarm/2"))
+    create_link(hub, "down", site, "--pull", "t", *wanted)
+    wait_until(lambda: b"alarm/2" in values_of(hub, "t"), "the permitted records")
+    create_link(site, "up", hub, "--push", "t")
+    wait_until(lambda: b"heat/2" in values_of(hub, "t"), "the other records")
+    assert values_of(hub, "t") == [b"alarm/1", b"alarm/2", b"heat/1", b"heat/2"]
+
+
+def test_a_pull_by_pattern_tells_a_lost_permission_from_a_deletion(new_node, keys, site):
+    hub = new_node("hub", keys=keys).start()
+    add_user([hub], LINK_USER, [("read", "topic", each) for each in ("t1", "t2", "t3")])
+    for topic in ("t1", "t2", "t3"):
+        write(hub, topic, [b"1"])
+    create_link(site, "down", hub, "--pull", "t*")
+    wait_caught_up(site, "down")
+    Sedge(hub).run("topic", "delete", "t1")
+    Sedge(hub).run("acl", "remove", LINK_USER, "read", "--topic", "t2")
+    Sedge(hub).run("acl", "remove", LINK_USER, "read", "--topic", "t3")
+
+    def stalls(link):
+        return {
+            each["topic"]: "pause and resume" in (each["stall"] or {}).get("message", "") for each in link["topics"]
+        }
+
+    wait_for_link(site, "down", lambda link: stalls(link) == {"t2": True, "t3": True}, "the hidden topics stall")
+    Sedge(hub).run("acl", "allow", LINK_USER, "read", "--topic", "t2")
+    expect(site, "t2", [b"1", *write(hub, "t2", [b"2"])])
+    wait_for_link(site, "down", lambda link: stalls(link) == {"t2": False, "t3": True}, "one topic goes on")
+    Sedge(site).run("link", "pause", "down")
+    Sedge(site).run("link", "resume", "down")
+    assert stalls(wait_caught_up(site, "down")) == {"t2": False}
 
 
 def test_two_filters_cannot_share_a_cursor_under_two_addresses(site, hub):

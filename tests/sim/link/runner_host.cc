@@ -17,9 +17,6 @@ RunnerHost::~RunnerHost() { around_.site.disconnect(connection_); }
 
 void RunnerHost::follow_board() {
     node::LinkBoard& board = around_.site.node(node_).broker().links();
-    for (const node::FinalEnd& each : board.take_last_ends()) runner_.on_last_end(each.partition, each.end);
-    for (const node::FreshDeletion& each : board.take_deletions())
-        runner_.on_deletion(around_.time.clock.now_ms(), each.link, each.topic, each.name);
     if (board.version() == version_) return;
     const bool is_first = std::exchange(version_, board.version()) == 0;
     std::vector<LinkDefinition> links;

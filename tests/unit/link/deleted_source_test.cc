@@ -29,6 +29,16 @@ class Plant {
     // The first node runs the links.
     void kill_the_runner() { site_.end(0, false); }
     void start_the_runner() { site_.start(0); }
+    void cut_the_power() {
+        for (std::size_t i = 0; i < site_.size(); ++i) site_.end(i, true);
+        site_.heal();
+    }
+    void mend_the_line() { world_.line(site_).heal(); }
+    void replace_the_link() {
+        LinkDefinition link{"up", {"centre:1"}, {"t"}};
+        link.compression = "lz4";
+        world_.ask(site_, CreateLinkRequest{.link = link, .replace = true});
+    }
     void pass(std::uint64_t us) { world_.pass(us); }
     void pass_up_to(std::uint64_t us) { world_.pass(time_.random.between(1, us)); }
     void delete_topic() { world_.ask(site_, DeleteTopicRequest{"t"}); }
@@ -121,6 +131,38 @@ TEST_CASE("A topic that is deleted before its link has listed it is a gap", "[de
     plant.delete_topic();
     plant.pass(5 * kSecondUs);
     CHECK(plant.gap_records() == 1);
+}
+
+TEST_CASE("The gap of a deleted topic outlasts a power cut and the link's replacement", "[deleted_source]") {
+    const std::uint64_t seed = GENERATE(range(1U, 13U));
+    CAPTURE(seed);
+    Plant plant(seed);
+    plant.cut_the_line();
+    plant.write();
+    plant.write();
+    plant.delete_topic();
+    if (seed % 3 != 0) plant.pass_up_to(kSecondUs);
+    seed % 2 == 0 ? plant.cut_the_power() : plant.replace_the_link();
+    plant.pass(20 * kSecondUs);
+    CHECK(plant.gap_records() >= 1);
+    plant.mend_the_line();
+    plant.pass(60 * kSecondUs);
+    plant.replace_the_link();
+    plant.pass(20 * kSecondUs);
+    CHECK(plant.gap_records() == 2);
+}
+
+TEST_CASE("A new runner asks the receiver before it counts a deleted topic as lost", "[deleted_source]") {
+    Plant plant(GENERATE(range(1U, 5U)), 1);
+    plant.cut_the_line();
+    plant.replace_the_link();
+    plant.pass(3 * kSecondUs);
+    plant.delete_topic();
+    plant.pass(100 * kSecondUs);
+    CHECK(plant.gap_records() == 1);
+    plant.mend_the_line();
+    plant.pass(60 * kSecondUs);
+    CHECK(plant.gap_records() == 0);
 }
 
 TEST_CASE("A node that learns late of a deletion reports no gap", "[deleted_source]") {

@@ -1,4 +1,5 @@
 // What a link does with topics that change, and what it tells when it cannot go on.
+#include "node/core/links/link_board.h"
 #include "tests/unit/link/link_rig.h"
 
 namespace sedge::sim {
@@ -135,6 +136,44 @@ TEST_CASE("A topic that is deleted right after a write reports what was unsent",
     rig.create_topic(rig.site, "t");
     rig.world.pass(5 * kSecondUs);
     CHECK(rig.status().gaps.records == unsent);
+}
+
+TEST_CASE("The mesh keeps the gap of a deleted source for an hour, also through a replacement", "[link_status]") {
+    LinkRig rig(GENERATE(Way::push, Way::pull));
+    rig.create_topic(rig.source, "t");
+    rig.write("t", 5, 100);
+    LinkDefinition link = rig.link_of({"t*"});
+    rig.create(link);
+    rig.seconds_until("t", 5);
+    rig.line.go_down(40 * kSecondUs);
+    rig.write("t", 1, 100);
+    rig.world.ask(rig.source, DeleteTopicRequest{"t"});
+    rig.world.pass(150 * kSecondUs);
+    link.compression = "lz4";
+    rig.world.ask(rig.site, CreateLinkRequest{.link = link, .replace = true});
+    rig.world.pass(3'500 * kSecondUs);
+    CHECK(rig.status().gaps.records == 1);
+    rig.world.pass(200 * kSecondUs);
+    CHECK(rig.status().gaps.records == 0);
+    CHECK(rig.site.node(0).broker().links().assigned().at(0).definition.memory.deleted.empty());
+}
+
+TEST_CASE("Deleted sources that find no space in the links' register still count", "[link_status]") {
+    constexpr std::uint64_t kTopics = 200;
+    LinkRig rig(Way::push);
+    rig.line.go_down(10'000 * kSecondUs);
+    rig.create(rig.link_of({"t*"}));
+    for (std::uint64_t i = 0; i < kTopics; ++i) {
+        const std::string name = std::string(200, 't') + std::to_string(i);
+        rig.create_topic(rig.site, name);
+        rig.write(name, 1, 10);
+        rig.world.ask(rig.site, DeleteTopicRequest{name});
+    }
+    rig.create(rig.link_of({std::string(200, 'u')}, "other"));
+    rig.world.pass(20 * kSecondUs);
+    const LinkInfo info = std::get<ListLinksResponse>(rig.world.ask(rig.site, ListLinksRequest{"up"})).links.at(0);
+    CHECK(info.status.topics.size() < kTopics);
+    CHECK(info.status.gaps.records == kTopics);
 }
 
 TEST_CASE("Records that are dropped before the first contact are a gap, older ones are not", "[link_status]") {

@@ -9,13 +9,6 @@
 namespace sedge::gateway::link {
 namespace {
 
-EpochEnd noted_start(const LinkRoute& route, std::uint64_t source) {
-    const auto& starts = route.starts();
-    if (!starts) return {};
-    const auto found = std::ranges::find(*starts, source, &CopiedRange::source);
-    return found == starts->end() ? EpochEnd{} : EpochEnd{found->epoch, found->end};
-}
-
 std::uint64_t offsets_between(Offset from, Offset end) { return end > from ? end - from : 0; }
 
 }  // namespace
@@ -129,7 +122,8 @@ void PartitionCopy::on_cursor(const Reply& reply) {
 // In a compacted topic, the records from before the link's start must not come by a second route: they would replace
 // newer ones.
 bool PartitionCopy::needs_partial_cursor() const {
-    return !route_.link.keys.empty() || !permitted_.empty() || (start_floor_ > Offset{} && !pair_->is_source_compacted) ||
+    return !route_.link.keys.empty() || !permitted_.empty() ||
+           (start_floor_ > Offset{} && !pair_->is_source_compacted) ||
            history_.has_passed_records(pair_->source_id, pair_->source_ancestors);
 }
 
@@ -190,7 +184,7 @@ bool PartitionCopy::begin_generation(std::uint64_t now_ms, const ReadPosition& f
 
 void PartitionCopy::locate_without_cursor(std::uint64_t now_ms) {
     const LinkDefinition& link = route_.link;
-    const EpochEnd noted = noted_start(route_, name().tag());
+    const EpochEnd noted = route_.noted_start(name().tag());
     const bool had_records = route_.starts() ? noted.end != Offset{} : index_.value < pair_->older_partitions;
     const bool is_continued = history_.inherited_end(pair_->source_ancestors, index_).has_value();
     const bool has_start = link.from_ms != 0 || (link.from_end && had_records && !is_continued);
@@ -232,7 +226,7 @@ void PartitionCopy::on_searched(std::uint64_t now_ms, const HistorySearch::Found
     search_.reset();
     trusted_epoch_ = searched_epoch_;
     if (sought_ == Sought::start) {
-        start_floor_ = std::min(found.position.next, noted_start(route_, name().tag()).end);
+        start_floor_ = std::min(found.position.next, route_.noted_start(name().tag()).end);
         first_offset_ = std::min(first_offset_, *start_floor_);  // what the source has dropped since is a gap
         return locate_without_cursor(now_ms);
     }

@@ -120,7 +120,8 @@ class PartitionCopy {
 
   private:
     SourceName name() const {
-        return {route_.source.mesh_id, with_cursor_mark(pair_->source_id, is_partial_ ? route_.cursor_mark() : 0), index_};
+        return {route_.source.mesh_id, with_cursor_mark(pair_->source_id, is_partial_ ? route_.cursor_mark() : 0),
+                index_};
     }
     bool needs_partial_cursor() const;
     void locate(std::uint64_t now_ms);
@@ -154,7 +155,7 @@ class PartitionCopy {
     bool asks_old_receiver_ = false;                    // the partition's leader has not known origin_history
     std::vector<std::uint64_t> rejected_origins_;       // the receiver may have their records from elsewhere
     CursorTrack track_;
-    bool is_partial_ = false;  // that cursor
+    bool is_partial_ = false;             // that cursor
     std::vector<std::string> permitted_;  // the keys that the source has let the link read last, if not all
     TargetEpochs target_epochs_{route_, pair_->target, index_};
     std::uint32_t pieces_in_flight_ = 0;
