@@ -4,6 +4,7 @@ import json
 import time
 from contextlib import ExitStack
 
+import msgpack
 import pytest
 
 from far_systems.broker_support import (
@@ -20,7 +21,7 @@ from far_systems.broker_support import (
     tls_listener,
     write_records,
 )
-from harness import Mesh, Sedge, wait_until
+from harness import Client, Mesh, Sedge, wait_until
 from harness.mosquitto import Mosquitto, password_line
 from harness.node import free_base_port
 from http_client import Api, Certificates
@@ -210,6 +211,20 @@ def test_the_filter_of_an_earlier_link_cannot_fill_the_queue(site, new_broker, v
     records = publish_records(broker, counted(0, 3))
     Sedge(site).run("link", "resume", "far")
     assert stored_through(site, records[-1]) == records
+
+
+def test_another_client_id_tells_of_the_queue_that_it_leaves(site, broker):
+    options = ["link", "create", "far", "--remote", url(broker), "--pull", "plant/#", "--replace"]
+    Sedge(site).run(*options, "--remote-client-id", "first")
+
+    def is_noted():
+        with Client(site) as client:
+            client.socket.send(msgpack.packb([2, "list_links", 1, {}]))
+            return "subscribed_as" in msgpack.unpackb(client.socket.recv())[3]["links"][0]["link"]["memory"]
+
+    wait_until(is_noted, "the mesh remembers the session")
+    assert b"former client id 'first'" in Sedge(site).run(*options, "--remote-client-id", "second").stderr
+    wait_until(lambda: Sedge(site).advice("link_gap"), "the gap in health")
 
 
 @each_version

@@ -14,11 +14,15 @@ void MqttSubscriptions::on_open(bool has_session) {
     ask_ms_ = 0;
     is_settled_ = false;
     for (auto& [name, filter] : filters_) filter.is_granted = false;
+    const LinkMemory& memory = context_.link.memory;
+    const bool had_session = is_subscribed_ || memory.subscribed_as == client_id_of(context_);
+    // A mesh with a new identity leaves the session to the mesh that it was copied from.
+    const bool leaves_session = !had_session && !memory.subscribed_as.empty() && gaps_.records == 0 &&
+                                (memory.mesh_id.empty() || memory.mesh_id == context_.own_mesh);
+    // Nobody knows how many messages that session had.
+    if ((had_session && !has_session) || leaves_session) gaps_ = {gaps_.records + 1, world_.wall_ms()};
     if (has_session) return;
     is_tidy_ = true;
-    // Nobody knows how many messages the lost session had.
-    if (is_subscribed_ || context_.link.memory.subscribed_as == client_id_of(context_))
-        gaps_ = {gaps_.records + 1, world_.wall_ms()};
     filters_.clear();
 }
 
