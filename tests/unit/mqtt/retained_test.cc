@@ -1,5 +1,6 @@
 // Retained messages follow the logs, whoever has written them and however late a copy comes.
 #include "node/gateway/mqtt/retained/retained_value.h"
+#include "schema/batch/batch_assembly.h"
 #include "schema/mqtt/topic_tags.h"
 #include "schema/topics/mqtt_topics.h"
 #include "tests/sim/mqtt/model_program.h"
@@ -66,6 +67,31 @@ TEST_CASE("a program with a wrong clock sets and clears a retained message", "[r
         retain_natively(world, "mqtt", "t/a", "");
         CHECK(retained_at(world, node).empty());
     }
+}
+
+TEST_CASE("a program's record that linked meshes will take for the older one is reported", "[retained]") {
+    MqttWorld world(1, 1);
+    ScriptedClient device(world, clean_connect("d"), 0);
+    device.publish("t/a", "own", kQos1, true);
+    retain_in(world, 0, "early", 1);
+    REQUIRE(world.host(0)->broker().counters().gaps == 0);
+
+    BatchBuilder builder;
+    builder.add(world.time.clock.wall_ms() + 60'000, as_bytes("t/a"), as_bytes("linked"),
+                std::vector<RecordHeader>{{"mqtt.retain", as_bytes("1")}});
+    const Buffer plain = builder.finish();
+    const BatchHeader header = read_batch_header(plain).value();
+    const CursorStep step{"far", "mqtt", {}, {}, {}, {Offset{1}, Epoch{1}}};
+    ProduceRequest copy;
+    copy.topic = "mqtt";
+    copy.partition = PartitionIndex{};
+    const Buffer extension = encode_extension(extension_of_copy({}, {}, {}, step));
+    REQUIRE(world.ask(copy, assemble_batch(header, extension, ByteView(plain).subspan(header.body_at()))).error() ==
+            nullptr);
+    REQUIRE(retained_at(world, 0) == Texts{"linked"});
+    retain_in(world, 0, "late", 2);
+    CHECK(retained_at(world, 0) == Texts{"late"});
+    CHECK(world.host(0)->broker().counters().gaps == 1);
 }
 
 TEST_CASE("a retained message outlasts its record", "[retained]") {

@@ -200,6 +200,11 @@ void RetainedStore::on_record(const MappedTopic& topic, std::uint32_t partition,
         value.set_record(kept);
     }
     if (!was_latest && !is_latest()) return;
+    // Links copy the record, which lacks the version that it has gained here.
+    if (!version.empty() && !record.is_copy && known->second.latest().message().is_copied)
+        context_.report_gap(
+            "a program's record for '" + std::string(excerpt(name_of(kept))) +
+            "' is dated before the retained message from a link, so it replaces that only in this mesh");
     if (!is_copied && !fits(kept, !is_published_here)) value.set_record(as_cleared(kept));
     const auto slot = slot_for(name_of(kept));
     if (is_copied) {
