@@ -25,6 +25,10 @@ std::vector<CopiedRange> ends_of_topic(const TopicInfo& topic, const std::string
     return ends;
 }
 
+bool has_too_many(const std::optional<std::vector<CopiedRange>>& starts) {
+    return starts && starts->size() > limits::kMaxLinkStarts;
+}
+
 bool is_valid_note(const DeletedSource& source) {
     const bool is_named_well =
         source.topic.empty() ? source.unsent.value_or(0) == 0 : check_topic_name(source.topic).ok();
@@ -103,8 +107,8 @@ void LinkService::on_request(Now now, const ConnectionId& from, std::uint64_t co
     if (std::max(memory.session_mesh.size(), memory.far_id.size()) > limits::kMaxMeshIdBytes ||
         memory.subscribed_as.size() > limits::kMaxRemoteTextBytes ||
         !is_utf8(as_bytes(memory.session_mesh + " " + memory.subscribed_as + " " + memory.far_id)) ||
-        !std::ranges::all_of(memory.deleted, is_valid_note) ||
-        (memory.pull_starts && memory.pull_starts->size() > limits::kMaxLinkStarts))
+        !std::ranges::all_of(memory.deleted, is_valid_note) || has_too_many(memory.push_starts) ||
+        has_too_many(memory.pull_starts))
         status = {ErrorCode::invalid_config, "a link's memory exceeds its limits"};
     if (!status.ok()) return responder_.reject(from, correlation_id, std::move(status));
     LinkEdit edit{

@@ -176,10 +176,10 @@ bool Flow::is_starting() const {
 }
 
 std::optional<std::vector<CopiedRange>> Flow::starts() const {
-    if (is_starting()) return std::nullopt;
+    if (!has_surveyed_ || copies_.size() < partition_count()) return std::nullopt;
     std::vector<CopiedRange> starts;
     for (const auto& copy : copies_) {
-        const std::optional<Offset> start = copy->start();
+        const std::optional<Offset> start = route_.copies_all() ? copy->first_offset() : copy->start();
         if (!start) return std::nullopt;
         if (*start != Offset{})
             starts.push_back({source_tag(copy->pair().source_id, copy->index()), Epoch{UINT32_MAX}, {}, *start});

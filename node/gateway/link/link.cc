@@ -123,11 +123,18 @@ CursorRivals Link::cursor_rivals(const All& all) const {
 
 void Link::take_notes(Moment& moment) {
     const LinkMemory& known = definition_.memory;
-    const std::optional<Flow>& pull = flows_[1];
-    if (far_.mesh_id.empty() || !notes_.may_note(moment)) return;
+    const auto& [push, pull] = flows_;
+    if (!notes_.may_note(moment)) return;
     LinkMemory news;
-    if (pull && definition_.from_end && !known.mesh_id.empty() && !known.pull_starts) news.pull_starts = pull->starts();
-    if (known.far_id != far_.mesh_id && remote_kind_of(definition_) != RemoteKind::mqtt) news.far_id = far_.mesh_id;
+    if (!far_.mesh_id.empty()) {
+        if (pull && definition_.from_end && !known.mesh_id.empty() && !known.pull_starts)
+            news.pull_starts = pull->starts();
+        if (known.far_id != far_.mesh_id && remote_kind_of(definition_) != RemoteKind::mqtt) news.far_id = far_.mesh_id;
+    }
+    if (news == LinkMemory{} && push && push->route().copies_all() && !known.mesh_id.empty() && !known.push_starts) {
+        news.push_starts = push->starts();
+        if (news.push_starts && news.push_starts->size() > limits::kMaxLinkStarts) return;
+    }
     if (news != LinkMemory{}) notes_.note(std::move(news));
 }
 

@@ -48,6 +48,9 @@ struct LinkRoute {
         return remote_kind_of(link) == RemoteKind::mqtt ? Codec::none
                                                         : piece_codec(link.compression).value_or(Codec::zstd);
     }
+    bool copies_all() const { return !link.from_end && link.from_ms == 0; }
+    // Where the link has begun. A push that copies all notes where its partitions started then, so what they have
+    // dropped since is a gap for each later runner too.
     const std::optional<std::vector<CopiedRange>>& starts() const {
         return is_pull() ? link.memory.pull_starts : link.memory.push_starts;
     }

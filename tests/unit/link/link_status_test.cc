@@ -176,6 +176,23 @@ TEST_CASE("Deleted sources that find no space in the links' register still count
     CHECK(info.status.gaps.records == kTopics);
 }
 
+TEST_CASE("A backlog that is dropped before the first contact is a gap for the next runner too", "[link_status]") {
+    LinkRig rig(Way::push);
+    rig.world.ledger().ignore();
+    rig.create_topic(rig.site, "t");
+    rig.write("t", 10, 100);
+    rig.world.ask(rig.site, PurgeRequest{"t", {}, Offset{2}});
+    rig.line.go_down(30 * kSecondUs);
+    rig.world.pass(kSecondUs);
+    LinkDefinition link = rig.link_of({"t"});
+    rig.create(link);
+    rig.world.pass(kSecondUs);
+    rig.world.ask(rig.site, PurgeRequest{"t", {}, Offset{7}});
+    link.compression = "lz4";
+    rig.world.ask(rig.site, CreateLinkRequest{.link = link, .replace = true});
+    CHECK(rig.await(LinkState::caught_up).gaps.records == 5);
+}
+
 TEST_CASE("Records that are dropped before the first contact are a gap, older ones are not", "[link_status]") {
     LinkRig rig(Way::push);
     const bool is_link_older = GENERATE(false, true);

@@ -24,6 +24,10 @@ PartitionCopy::PartitionCopy(const LinkRoute& route, std::shared_ptr<TopicPair> 
       first_offset_(source.start),
       first_end_(source.stable_end.value_or(source.high_watermark)),
       may_have_early_gap_(source.start > Offset{} && source.start < source.high_watermark) {
+    if (route.copies_all() && route.starts()) {
+        first_offset_ = std::min(first_offset_, route.noted_start(name().tag()).end);
+        may_have_early_gap_ = false;
+    }
     on_described(0, source);
 }
 

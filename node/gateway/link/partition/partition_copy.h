@@ -108,6 +108,7 @@ class PartitionCopy {
     std::optional<Offset> start() const {
         return was_located_ ? std::optional(start_floor_.value_or(Offset{})) : std::nullopt;
     }
+    Offset first_offset() const { return first_offset_; }
     // The receiver has all that the link has to copy below this offset; nullopt until the copy knows its cursor.
     std::optional<Offset> sent_end() const;
     // True if the receiver has nothing beyond that from this copy.
