@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "schema/util/to_size.h"
+#include "tests/sim/link/disaster_run.h"
 #include "tests/sim/link/fork_run.h"
 #include "tests/sim/link/link_writer.h"
 #include "tests/sim/link/route_run.h"
@@ -71,6 +72,7 @@ class LinkRun {
     std::vector<Source> sources_;
     std::vector<SiteLink> links_;
     std::list<LinkWriter> writers_;
+    std::uint64_t deletions_ = 0;
     bool is_calm_ = false, is_rolling_back_ = false;
 };
 
@@ -202,7 +204,10 @@ void LinkRun::disturb_by_theme() {
     if (theme_ != Theme::changing_topics) return;
     const std::string grown = std::to_string(partitions_ + 1);
     if (random_.one_in(3)) return operate(AlterTopicRequest{source.topic, {{"partitions", grown}}}, "topics that grow");
-    if (random_.one_in(2)) operate(DeleteTopicRequest{source.topic}, "topics deleted");
+    if (random_.one_in(2)) {
+        ++deletions_;
+        operate(DeleteTopicRequest{source.topic}, "topics deleted");
+    }
     time_.later(random_.magnitude(10'000, 500'000),
                 [this, &source] { world_.call(*source.site, creation_of(source), [](const auto*) {}); });
 }
@@ -303,9 +308,10 @@ std::string LinkRun::unfinished(const LinkTopicStatus& status, Site& from, Site&
         if (std::string why = world_.ledger().lacking(source_log, target_log); !why.empty()) return why;
         missed += world_.ledger().missed(source_log, target_log);
     }
-    // Only the link knows of the unsent records of a source that was deleted.
+    // Only the link knows of the unsent records of a source that was deleted. An end that a crash has taken counts as
+    // one.
     const std::uint64_t deleted =
-        theme_ == Theme::changing_topics ? world_.ledger().offsets(from.mesh_id(), status.topic) : 0;
+        theme_ == Theme::changing_topics ? world_.ledger().offsets(from.mesh_id(), status.topic) + deletions_ : 0;
     if (status.gaps.records >= missed && status.gaps.records <= missed + deleted) return {};
     return "it reports a gap of " + std::to_string(status.gaps.records) + " in " + status.topic +
            ", and the receiver one of " + std::to_string(missed);
@@ -315,8 +321,9 @@ std::string LinkRun::unfinished(const LinkTopicStatus& status, Site& from, Site&
 
 MeshResult run_links(std::uint64_t seed, LinkBug bug, bool is_verbose) {
     return run_on_timeline(seed, is_verbose, [&](Timeline& time) {
-        if (seed % 2 == 0) return LinkRun(time, bug).run();
+        if (seed % 2 == 0 && seed % 8 != 0) return LinkRun(time, bug).run();
         LinkedSites world(time, kShortLinkTuning, bug);
+        if (seed % 8 == 0) return run_disasters(time, world);
         seed % 6 == 3 ? run_forks(time, world) : run_routes(time, world);
     });
 }
@@ -344,6 +351,12 @@ std::span<const std::string_view> link_marks() {
                                          "a push and a pull of one topic",
                                          "sites from one image",
                                          "links from the end",
+                                         "links created again",
+                                         "full disks",
+                                         "topics recovered",
+                                         "quorums forced",
+                                         "oldest records dropped",
+                                         "sources deleted with unsent records",
                                          "silent lines",
                                          "power cuts",
                                          "pieces that arrive after their connection is closed"});

@@ -47,6 +47,7 @@ class RouteRun {
     void draw_filter(Edge& edge);
     void draw_options(Edge& edge);
     void create(Edge& edge);
+    void create_again(Edge& edge);
     void write();
     void operate();
     void put_back(Site& site);
@@ -110,7 +111,7 @@ void RouteRun::draw_topology() {
         edges_.back().link.as = "{link}.{topic}";
     } else if (kind == 6) {
         time_.mark("a push and a pull of one topic");
-        for (const bool pushes : {true, false}) draw_filter(add_edge(site, hub, pushes));
+        for (const bool pushes : {true, false}) draw_options(add_edge(site, hub, pushes));
     } else {
         time_.mark(kind == 2 ? "chains" : "two routes to one hub");
         Site& region = *receivers_.emplace_back(&add_site("district"));
@@ -155,6 +156,15 @@ void RouteRun::create(Edge& edge) {
     world_.ask(edge.owner(), CreateLinkRequest{edge.link});
 }
 
+// With `from_end` it would begin elsewhere, should the target lose its cursor.
+void RouteRun::create_again(Edge& edge) {
+    if (!edge.exists || edge.link.from_end) return;
+    time_.note(edge.from->name() + " gets its link to " + edge.to->name() + " again");
+    time_.mark("links created again");
+    world_.ask(edge.owner(), DeleteLinkRequest{edge.link.name});
+    world_.ask(edge.owner(), CreateLinkRequest{edge.link});
+}
+
 void RouteRun::write() {
     Site& site = *writers_[random_.index(writers_.size())];
     std::map<PartitionIndex, BatchBuilder> batches;
@@ -176,7 +186,7 @@ void RouteRun::operate() {
     Edge& edge = edges_[random_.index(edges_.size())];
     Site& end = random_.one_in(2) ? *edge.from : *edge.to;
     Site& receiver = *receivers_[random_.index(receivers_.size())];
-    switch (random_.below(12)) {
+    switch (random_.below(13)) {
         case 0: return world_.line(edge.owner()).go_down(random_.magnitude(100'000, 3'000'000));
         case 1: return world_.line(edge.owner()).reset_connections();
         case 2:
@@ -191,6 +201,7 @@ void RouteRun::operate() {
             edge.link.compression = edge.link.compression == "lz4" ? "zstd" : "lz4";
             if (edge.exists) world_.ask(edge.owner(), CreateLinkRequest{.link = edge.link, .replace = true});
             return;
+        case 8: return create_again(edge);
         default: return create(edge);
     }
 }
