@@ -13,9 +13,14 @@ namespace {
 // A response stays below limits::kMaxListedElements.
 constexpr std::size_t kMaxListedEpochs = 5'000, kMaxListedRanges = 2'000;
 
+// A push that gains or loses its filter goes on under another cursor, so the one that has moved last counts.
 std::uint64_t cursor_owner_of(const Partition& partition, const CursorStep& step) {
-    const OriginTable::Position* position = partition.origins == nullptr ? nullptr : partition.origins->find(step);
-    return position == nullptr ? 0 : position->owner;
+    if (partition.origins == nullptr) return 0;
+    CursorStep other_step = step;
+    other_step.topic_id = with_cursor_mark(step.topic_id, kPushMark);
+    const OriginTable::Position *own = partition.origins->find(step), *other = partition.origins->find(other_step);
+    if (other != nullptr && (own == nullptr || own->batch_offset < other->batch_offset)) return other->owner;
+    return own == nullptr ? 0 : own->owner;
 }
 
 }  // namespace
