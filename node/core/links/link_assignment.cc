@@ -45,6 +45,7 @@ void LinkAssignment::review(Now now) {
 
 std::vector<AssignedLink> LinkAssignment::unseal_links(Now now) {
     std::vector<AssignedLink> links;
+    unreadable_.clear();
     for (const StoredLink& each : directory_.all()) {
         if (keyring_.can_run(each)) {
             links.push_back({each.definition, keyring_.unseal(each), keyring_.credentials_of(each),
@@ -56,6 +57,8 @@ std::vector<AssignedLink> LinkAssignment::unseal_links(Now now) {
                                   " does not have; start the node with that one as --previous-mesh-secret, or run "
                                   "`sedge link create` for this link again",
                               now.wall_ms};
+        unreadable_.emplace(each.definition.id, stall);
+        links.emplace_back(AssignedLink{each.definition}).definition.paused = true;
         statuses_.update(now, {.id = each.definition.id, .state = LinkState::stalled, .stall = stall}, false);
     }
     return links;
@@ -63,6 +66,10 @@ std::vector<AssignedLink> LinkAssignment::unseal_links(Now now) {
 
 void LinkAssignment::report(Now now, LinkStatus status) {
     const auto has_id = [&](const AssignedLink& each) { return each.definition.id == status.id; };
+    if (const auto stall = unreadable_.find(status.id); stall != unreadable_.end()) {
+        status.state = LinkState::stalled;
+        status.stall = stall->second;
+    }
     if (std::ranges::any_of(assigned_, has_id)) statuses_.update(now, std::move(status), true);
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -50,6 +51,7 @@ class LinkAssignment final : public LinkBoard {
     NodeId runner_;
     bool is_running_ = false;
     std::vector<AssignedLink> assigned_;
+    std::map<std::uint64_t, LinkStall> unreadable_;  // by id, the links whose secrets this node cannot unseal
     std::uint64_t version_ = 0;
     std::uint64_t reviewed_version_ = 0;  // of the directory
     std::uint64_t next_review_ms_ = UINT64_MAX;

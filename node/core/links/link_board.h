@@ -37,7 +37,7 @@ class LinkBoard {
     // loop iteration.
     virtual std::uint64_t version() const = 0;
     // The links that this node runs now, paused ones included, by name. Empty on the other nodes. A link whose secret
-    // this node cannot unseal is left out; the core reports it as stalled.
+    // this node cannot unseal runs as if paused, for its lag; the core reports it as stalled.
     virtual std::vector<AssignedLink> assigned() const = 0;
     // Replaces the status of the link with this `status.id`, and ignores an id that is not assigned. Call it about
     // once a second for each link, and as soon as its state changes. The core shows the status in list_links, health

@@ -243,7 +243,12 @@ TEST_CASE("a link whose secret no mesh secret opens stalls until it is created a
     mesh.restart(0);
     REQUIRE(mesh.until([&] { return mesh.problem(0, "link_stalled").has_value(); }));
     CHECK(mesh.links_at(0).at(0).status.stall.value_or(LinkStall{}).reason == "secret_unreadable");
-    CHECK(mesh.runners().empty());
+    LinkBoard& board = mesh.broker(0).links();
+    const AssignedLink held = board.assigned().at(0);
+    CHECK((held.definition.paused && !held.secret_key));
+    board.report({}, {.id = held.definition.id, .state = LinkState::paused, .lag_records = 4});
+    CHECK(mesh.links_at(0).at(0).status.state == LinkState::stalled);
+    CHECK(mesh.links_at(0).at(0).status.lag_records == 4);
     CHECK(body_of<LinkResponse>(mesh.ask(0, link_with_identity("hub"))).changed);
     CHECK(runs_with_secret(mesh, 0));
     CHECK_FALSE(mesh.problem(0, "link_stalled"));
