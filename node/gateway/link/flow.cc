@@ -84,9 +84,8 @@ void Flow::adopt(std::uint64_t now_ms, const std::vector<ListedTopic>& listed, s
         const ListedTopic* info = find(name);
         const bool is_listed = info != nullptr && info->id == topic.pair().source_id;
         if (!is_listed) topic.on_unlisted(was_away_);
-        // A far mesh does not list a topic that the user may no longer read. One that the link names stalls it anyway.
-        const bool may_be_hidden = info == nullptr && route_.source.side == Side::far && !topic.is_known_deleted() &&
-                                   std::ranges::count(survey_.patterns(), name) == 0;
+        // The far side does not list a topic that the user may no longer read.
+        const bool may_be_hidden = info == nullptr && route_.is_pull() && !topic.is_known_deleted();
         if (!is_listed && !may_be_hidden) deleted_.add(now_ms, topic);
         each = is_listed || may_be_hidden ? std::next(each) : topics_.erase(each);
     }

@@ -11,6 +11,7 @@ from link_support import (
     create_link,
     expect,
     numbered,
+    remote_options,
     values_of,
     wait_caught_up,
     wait_for_link,
@@ -159,6 +160,30 @@ def test_a_pull_by_pattern_tells_a_lost_permission_from_a_deletion(new_node, key
     Sedge(site).run("link", "pause", "down")
     Sedge(site).run("link", "resume", "down")
     assert stalls(wait_caught_up(site, "down")) == {"t2": False}
+
+
+def test_a_pull_that_returns_without_its_permission_reports_no_gap(new_node, keys, site):
+    hub = new_node("hub", keys=keys).start()
+    add_user([hub], LINK_USER, [("read", "topic", "t")])
+    create_link(site, "down", hub, "--pull", "t")
+    expect(site, "t", write(hub, "t", [b"1"]))
+    Sedge(site).run("link", "pause", "down")
+    Sedge(hub).run("acl", "remove", LINK_USER, "read", "--topic", "t")
+    Sedge(site).run("link", "resume", "down")
+    assert wait_stalled(site, "down", "unknown_topic")["gaps"]["records"] == 0
+
+
+def test_another_user_with_another_filter_does_not_begin_again(new_node, keys, site):
+    hub = new_node("hub", keys=keys).start()
+    for node in (site, hub):
+        produce(node, *keyed("alarm/1"))
+    for user, filters in (("first", []), ("second", ["--key", "alarm/#"])):
+        login = remote_options(add_user([hub], user, [("write", "topic", "t")]))
+        Sedge(site).run(
+            "link", "create", "up", "--remote", hub.address, *login, "--push", "t", *filters, "--replace", "--no-wait"
+        )
+        wait_until(lambda: len(values_of(hub, "t")) == 2, "the record")
+    assert "owns its cursor" in wait_stalled(site, "up", "not_authorized")["stall"]["message"]
 
 
 def test_two_filters_cannot_share_a_cursor_under_two_addresses(site, hub):
