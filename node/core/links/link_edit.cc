@@ -43,15 +43,12 @@ bool is_invited(const StoredLink& link) {
     return remote_kind_of(link.definition) == RemoteKind::sedge && !link.definition.remote.user.empty();
 }
 
-bool copies_all(const LinkDefinition& link) { return !link.from_end && link.from_ms == 0; }
-
 // A replacement begins a topic where the link before it did.
 void set_starts(const LinkEdit& edit, const LinkDefinition& old, LinkDefinition& link) {
     LinkMemory& memory = link.memory;
-    if (!link.from_end || link.pull != old.pull || link.remotes != old.remotes) memory.pull_starts.reset();
-    const bool keeps_beginning =
-        link.from_end ? old.from_end : copies_all(link) && copies_all(old) && link.push == old.push;
-    if (!keeps_beginning) memory.push_starts.reset();
+    const bool begins_anew = link.from_end != old.from_end;
+    if (begins_anew || link.pull != old.pull || link.remotes != old.remotes) memory.pull_starts.reset();
+    if (begins_anew || (!link.from_end && link.push != old.push)) memory.push_starts.reset();
     if (!edit.ends || (old.from_end && !old.push.empty() && !memory.push_starts)) return;
     std::vector<CopiedRange> starts = memory.push_starts.value_or(std::vector<CopiedRange>());
     for (const auto& [topic, ends] : *edit.ends) {
@@ -101,7 +98,7 @@ Result<LinkResponse> note_link(const LinkEdit& edit, LinkRegister& value) {
     LinkMemory& memory = link.definition.memory;
     if (!edit.noted.subscribed_as.empty()) memory.subscribed_as = edit.noted.subscribed_as;
     if (!edit.noted.far_id.empty()) memory.far_id = edit.noted.far_id;
-    if (!memory.push_starts && copies_all(link.definition)) memory.push_starts = edit.noted.push_starts;
+    if (!memory.push_starts && !link.definition.from_end) memory.push_starts = edit.noted.push_starts;
     if (!memory.pull_starts) memory.pull_starts = edit.noted.pull_starts;
     for (const DeletedSource& each : edit.noted.deleted) note_deleted(each, memory.deleted);
     if (link == *old) return LinkResponse{link.definition, false};

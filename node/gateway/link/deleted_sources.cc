@@ -46,10 +46,10 @@ void DeletedSources::add(std::uint64_t now_ms, const TopicCopy& topic) {
     deleted->lacks_end = topic.was_unwatched();
     deleted->logs.clear();
     for (const auto& copy : topic.partitions()) {
-        const std::optional<Offset> sent = copy->sent_end();
+        const CopyProgress progress = copy->progress();
         // A copy forgets its end when the topic seems shorter.
-        const Offset end = std::max(copy->end(), sent.value_or(Offset{}) + copy->lag_records());
-        deleted->logs.push_back({Offset{end.value - copy->lag_records()}, end, sent, copy->is_settled()});
+        const Offset end = std::max(copy->end(), progress.sent.value_or(Offset{}) + copy->lag_records());
+        deleted->logs.push_back({Offset{end.value - copy->lag_records()}, end, progress.sent, progress.is_settled});
     }
 }
 
@@ -76,7 +76,7 @@ void DeletedSources::follow(std::uint64_t now_ms, const DeletedSource& source) {
     deleted->logs.resize(std::max(deleted->logs.size(), source.logs.size()));
     for (std::uint32_t i = 0; i < source.logs.size(); ++i) {
         Log& log = deleted->logs[i];
-        const Offset link_start = route_.noted_start(source_tag(source.id, PartitionIndex{i})).end;
+        const Offset link_start = route_.noted_start(source_tag(source.id, PartitionIndex{i})).value_or(EpochEnd{}).end;
         log.start = std::max({log.start, source.logs[i].start, link_start});
         log.end = std::max(log.end, source.logs[i].end);
     }
@@ -137,7 +137,9 @@ void DeletedSources::on_cursors(const TopicId& id, PartitionIndex partition, con
         return question_trouble_.on_error(reply.now_ms, route_.receiver.side, reply.status());
     question_trouble_.on_success();
     const auto deleted = deleted_.find(id);
-    if (deleted == deleted_.end() || partition.value >= deleted->second.logs.size()) return;
+    if (deleted == deleted_.end() || partition.value >= deleted->second.logs.size() ||
+        !deleted->second.logs[partition.value].is_in_doubt())
+        return;
     ReceiverHistory history;
     if (const auto* old = std::get_if<OriginCursorsResponse>(&reply.body)) history = ReceiverHistory(*old);
     if (const auto* told = std::get_if<OriginHistoryResponse>(&reply.body)) history = ReceiverHistory(*told);
@@ -145,6 +147,8 @@ void DeletedSources::on_cursors(const TopicId& id, PartitionIndex partition, con
     const std::vector<EpochEnd> epochs = history.epochs_of(source_tag(id, partition));
     Log& log = deleted->second.logs[partition.value];
     if (!epochs.empty()) log.sent = std::max(log.sent.value_or(Offset{}), epochs.back().end);
+    // The receiver has more than the log had, so that has lost its end, and may have got other records there.
+    if (!epochs.empty() && epochs.back().end > log.end) log.sent = Offset{log.end.value - 1};
     log.is_compared = true;
 }
 

@@ -9,6 +9,7 @@ namespace sedge::gateway::link {
 namespace {
 
 constexpr std::size_t kMaxTopicRequests = 16;
+constexpr std::size_t kMaxNotedEmptyStarts = 64;  // they take the space of the links' definitions
 // The offsets of so many topics are refreshed in one LinkTuning::survey_ms.
 constexpr std::uint64_t kLocalTopicsPerSurvey = 50;
 // A target is described less often than a source would be on its side.
@@ -170,7 +171,7 @@ std::uint64_t Flow::buffered_bytes() const {
 }
 
 bool Flow::is_starting() const {
-    const auto is_unknown = [](const auto& copy) { return !copy->start() && copy->is_behind(); };
+    const auto is_unknown = [](const auto& copy) { return !copy->progress().start && copy->is_behind(); };
     return !has_surveyed_ || copies_.size() < partition_count() || std::ranges::any_of(copies_, is_unknown);
 }
 
@@ -178,12 +179,12 @@ std::optional<std::vector<CopiedRange>> Flow::starts() const {
     if (!has_surveyed_ || copies_.size() < partition_count()) return std::nullopt;
     std::vector<CopiedRange> starts;
     for (const auto& copy : copies_) {
-        const std::optional<Offset> start = route_.copies_all() ? copy->first_offset() : copy->start();
+        const std::optional<Offset> start = route_.link.from_end ? copy->progress().start : copy->progress().first;
         if (!start) return std::nullopt;
-        if (*start != Offset{})
+        if (*start != Offset{} || (route_.is_pull() && copies_.size() <= kMaxNotedEmptyStarts))
             starts.push_back({source_tag(copy->pair().source_id, copy->index()), Epoch{UINT32_MAX}, {}, *start});
     }
-    return starts;
+    return starts.size() <= limits::kMaxLinkStarts ? std::optional(std::move(starts)) : std::nullopt;
 }
 
 bool Flow::is_caught_up() const {

@@ -50,7 +50,7 @@ class Flow {
     // True while a topic or a cursor is still unknown.
     bool is_starting() const;
     bool is_caught_up() const;
-    // See LinkMemory. nullopt until all are known.
+    // See LinkMemory. nullopt until all are known, and if there are too many.
     std::optional<std::vector<CopiedRange>> starts() const;
     void add_to(LinkStatus& status, std::uint64_t now_ms, std::uint64_t wall_ms) const;
 

@@ -126,14 +126,12 @@ void Link::take_notes(Moment& moment) {
     const auto& [push, pull] = flows_;
     if (!notes_.may_note(moment)) return;
     LinkMemory news;
-    if (!far_.mesh_id.empty()) {
-        if (pull && definition_.from_end && !known.mesh_id.empty() && !known.pull_starts)
-            news.pull_starts = pull->starts();
-        if (known.far_id != far_.mesh_id && remote_kind_of(definition_) != RemoteKind::mqtt) news.far_id = far_.mesh_id;
-    }
-    if (news == LinkMemory{} && push && push->route().copies_all() && !known.mesh_id.empty() && !known.push_starts) {
-        news.push_starts = push->starts();
-        if (news.push_starts && news.push_starts->size() > limits::kMaxLinkStarts) return;
+    // One at a time, since a list may find no space.
+    if (!far_.mesh_id.empty() && known.far_id != far_.mesh_id && remote_kind_of(definition_) != RemoteKind::mqtt) {
+        news.far_id = far_.mesh_id;
+    } else if (!known.mesh_id.empty()) {
+        if (push && !definition_.from_end && !known.push_starts) news.push_starts = push->starts();
+        if (pull && !news.push_starts && !known.pull_starts) news.pull_starts = pull->starts();
     }
     if (news != LinkMemory{}) notes_.note(std::move(news));
 }

@@ -48,18 +48,19 @@ struct LinkRoute {
         return remote_kind_of(link) == RemoteKind::mqtt ? Codec::none
                                                         : piece_codec(link.compression).value_or(Codec::zstd);
     }
-    bool copies_all() const { return !link.from_end && link.from_ms == 0; }
-    // Where the link has begun. A push that copies all notes where its partitions started then, so what they have
-    // dropped since is a gap for each later runner too.
+    // Where the link has begun. Without `from_end`, that is where the partitions started when it first saw them. What
+    // they have dropped since is a gap for each later runner too.
     const std::optional<std::vector<CopiedRange>>& starts() const {
         return is_pull() ? link.memory.pull_starts : link.memory.push_starts;
     }
-    // Of the source partition with this tag.
-    EpochEnd noted_start(std::uint64_t tag) const {
+    // Of the source partition with this tag. One that a push has not noted was empty, or is newer than the link. A pull
+    // cannot tell, since its user may only now be allowed to see the topic.
+    std::optional<EpochEnd> noted_start(std::uint64_t tag) const {
         const auto& all = starts();
-        if (!all) return {};
+        if (!all) return std::nullopt;
         const auto found = std::ranges::find(*all, tag, &CopiedRange::source);
-        return found == all->end() ? EpochEnd{} : EpochEnd{found->epoch, found->end};
+        if (found != all->end()) return EpochEnd{found->epoch, found->end};
+        return is_pull() ? std::nullopt : std::optional(EpochEnd{});
     }
     std::string target_of(std::string_view topic) const { return link_target_topic(link, topic, source.mesh_id); }
 };

@@ -193,6 +193,72 @@ TEST_CASE("A backlog that is dropped before the first contact is a gap for the n
     CHECK(rig.await(LinkState::caught_up).gaps.records == 5);
 }
 
+TEST_CASE("A link that has copied nothing yet reports what was dropped before its restart", "[link_status]") {
+    LinkRig rig(GENERATE(Way::push, Way::pull));
+    const int from = GENERATE(0, 1, 2);
+    CAPTURE(&rig.source == &rig.site, from);
+    rig.world.ledger().ignore();
+    rig.create_topic(rig.source, "t");
+    LinkDefinition link = rig.link_of({"t"});
+    link.from_end = from == 1;
+    link.from_ms = from == 2 ? 1 : 0;
+    rig.create(link);
+    rig.world.pass(5 * kSecondUs);
+    rig.line.go_down(30 * kSecondUs);
+    rig.site.end(0, false);
+    rig.site.start(0);
+    rig.write("t", 3, 100);
+    rig.world.ask(rig.source, PurgeRequest{"t"});
+    rig.site.end(0, false);
+    rig.site.start(0);
+    rig.world.pass(90 * kSecondUs);
+    CHECK(rig.status().gaps.records == 3);
+}
+
+TEST_CASE("A pull from the end sends no older records when its source gets an older disk", "[link_status]") {
+    LinkRig rig(Way::pull);
+    rig.world.ledger().ignore();
+    const auto put_back = [&](const MeshBackup& image) {
+        rig.source.end(0, false);
+        rig.source.node(0).put_back(image);
+        rig.source.start(0);
+    };
+    rig.create_topic(rig.source, "t");
+    rig.write("t", 3, 100);
+    const MeshBackup image = rig.source.node(0).backup();
+    put_back(image);
+    rig.write("t", 2, 100);
+    rig.world.pass(kSecondUs);
+    LinkDefinition link = rig.link_of({"t"});
+    link.from_end = true;
+    rig.create(link);
+    rig.world.pass(5 * kSecondUs);
+    rig.write("t", 1, 100);
+    rig.world.pass(5 * kSecondUs);
+    put_back(image);
+    rig.write("t", 4, 100);
+    rig.world.pass(90 * kSecondUs);
+    CHECK(rig.status().copied_records == 5);
+}
+
+TEST_CASE("A source that is deleted after an older disk is a gap", "[link_status]") {
+    LinkRig rig(Way::push);
+    rig.world.ledger().ignore();
+    rig.create_topic(rig.site, "t");
+    rig.create(rig.link_of({"t"}));
+    const MeshBackup image = rig.site.node(0).backup();
+    rig.write("t", 4, 100);
+    rig.world.pass(5 * kSecondUs);
+    rig.line.go_down(30 * kSecondUs);
+    rig.site.end(0, false);
+    rig.site.node(0).put_back(image);
+    rig.site.start(0);
+    rig.write("t", 2, 100);
+    rig.world.ask(rig.site, DeleteTopicRequest{"t"});
+    rig.world.pass(90 * kSecondUs);
+    CHECK(rig.status().gaps.records >= 1);
+}
+
 TEST_CASE("Records that are dropped before the first contact are a gap, older ones are not", "[link_status]") {
     LinkRig rig(Way::push);
     const bool is_link_older = GENERATE(false, true);

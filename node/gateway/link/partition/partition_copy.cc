@@ -11,6 +11,14 @@ namespace {
 
 std::uint64_t offsets_between(Offset from, Offset end) { return end > from ? end - from : 0; }
 
+// In a compacted topic, the records from before the link's start must not come by a second route: they would replace
+// newer ones.
+bool passes_records(const LinkRoute& route, const TopicPair& pair, const CopyStart& start,
+                    const ReceiverHistory& history) {
+    return !route.link.keys.empty() || (start.floor() > Offset{} && !pair.is_source_compacted) ||
+           history.has_passed_records(pair.source_id, pair.source_ancestors);
+}
+
 }  // namespace
 
 PartitionCopy::PartitionCopy(const LinkRoute& route, std::shared_ptr<TopicPair> pair, const PartitionInfo& source)
@@ -21,13 +29,7 @@ PartitionCopy::PartitionCopy(const LinkRoute& route, std::shared_ptr<TopicPair> 
       writing_(route.tuning),
       position_{source.start},
       leader_epoch_(source.epoch),
-      first_offset_(source.start),
-      first_end_(source.stable_end.value_or(source.high_watermark)),
-      may_have_early_gap_(source.start > Offset{} && source.start < source.high_watermark) {
-    if (route.copies_all() && route.starts()) {
-        first_offset_ = std::min(first_offset_, route.noted_start(name().tag()).end);
-        may_have_early_gap_ = false;
-    }
+      beginning_(route, source_tag(pair_->source_id, index_), source) {
     on_described(0, source);
 }
 
@@ -106,7 +108,7 @@ void PartitionCopy::on_cursor(const Reply& reply) {
     // The floor may rest on the history too.
     if (fresh.term() != history_.term() && (relies_on_history_ || floor_ > position_.next)) is_located_ = false;
     const bool is_unchanged = std::exchange(history_, std::move(fresh)) == history_;
-    if (needs_partial_cursor() != is_partial_) is_located_ = false;
+    if (!is_partial_ && passes_records(route_, *pair_, beginning_, history_)) is_located_ = false;
     if (!is_unchanged) writing_.on_success();  // an earlier piece, or another runner, has got through
     audit_ms_ = reply.now_ms + route_.tuning.audit_ms;
     const CursorHistory* known = track_.id() ? history_.find(name(), *track_.id()) : nullptr;
@@ -121,14 +123,6 @@ void PartitionCopy::on_cursor(const Reply& reply) {
     } else {
         locate(reply.now_ms);
     }
-}
-
-// In a compacted topic, the records from before the link's start must not come by a second route: they would replace
-// newer ones.
-bool PartitionCopy::needs_partial_cursor() const {
-    return !route_.link.keys.empty() || !permitted_.empty() ||
-           (start_floor_ > Offset{} && !pair_->is_source_compacted) ||
-           history_.has_passed_records(pair_->source_id, pair_->source_ancestors);
 }
 
 void PartitionCopy::on_receiver_error(std::uint64_t now_ms, const Status& error) {
@@ -178,8 +172,9 @@ void PartitionCopy::locate(std::uint64_t now_ms) {
 bool PartitionCopy::begin_generation(std::uint64_t now_ms, const ReadPosition& fork) {
     if (!source_audit_.begin_generation()) return false;
     reading_.on_success();
-    may_have_early_gap_ = false;
-    first_offset_ = start_ = {};
+    beginning_.rule_out_early_gap();
+    beginning_.reset_first({});
+    start_ = {};
     end_ = fork.next + 1;  // so that the next fetch does not wait
     resume_at({fork.next, source_audit_.in_generation(fork.last_epoch)});
     located_ms_ = now_ms;
@@ -187,30 +182,24 @@ bool PartitionCopy::begin_generation(std::uint64_t now_ms, const ReadPosition& f
 }
 
 void PartitionCopy::locate_without_cursor(std::uint64_t now_ms) {
-    const LinkDefinition& link = route_.link;
-    const EpochEnd noted = route_.noted_start(name().tag());
-    const bool had_records = route_.starts() ? noted.end != Offset{} : index_.value < pair_->older_partitions;
     const bool is_continued = history_.inherited_end(pair_->source_ancestors, index_).has_value();
-    const bool has_start = link.from_ms != 0 || (link.from_end && had_records && !is_continued);
-    if (has_start && !start_floor_ && route_.starts()) {
-        search_.emplace(std::vector{noted}, HistorySearch::Knowledge::last_epoch);
+    const bool has_start = beginning_.has_floor(index_.value < pair_->older_partitions, is_continued);
+    if (has_start && !beginning_.floor()) {
+        if (auto search = beginning_.search(history_.epochs_of(name().tag()))) search_.emplace(std::move(*search));
         searched_epoch_ = leader_epoch_;
         sought_ = Sought::start;
-        stage_ = Stage::probe;
+        stage_ = search_ ? Stage::probe : Stage::start;
         return;
     }
-    if (has_start && !start_floor_) {
-        stage_ = Stage::start;
-        return;
-    }
-    if (track_.id() && track_.sent() > first_offset_) first_offset_ = start_;  // the target was created anew
-    floor_ = std::max(floor_, start_floor_.value_or(Offset{}));
+    if (track_.id() && track_.sent() > beginning_.first())
+        beginning_.reset_first(start_);  // the target was created anew
+    floor_ = std::max(floor_, beginning_.floor().value_or(Offset{}));
     gap_floor_ = std::max(gap_floor_, floor_);
     // The last record that is not wanted tells the position's epoch.
-    const Offset unwanted_end = std::min(floor_, end_);
-    resume_at({unwanted_end > first_offset_ ? Offset{unwanted_end.value - 1} : first_offset_});
+    const Offset first = beginning_.first(), unwanted_end = std::min(floor_, end_);
+    resume_at({unwanted_end > first ? Offset{unwanted_end.value - 1} : first});
     located_ms_ = now_ms;
-    must_step_ = start_floor_ > first_offset_;
+    must_step_ = beginning_.floor() > first;
     if (floor_ == Offset{} || has_start) deletes_.on_empty_receiver();
 }
 
@@ -230,8 +219,7 @@ void PartitionCopy::on_searched(std::uint64_t now_ms, const HistorySearch::Found
     search_.reset();
     trusted_epoch_ = searched_epoch_;
     if (sought_ == Sought::start) {
-        start_floor_ = std::min(found.position.next, route_.noted_start(name().tag()).end);
-        first_offset_ = std::min(first_offset_, *start_floor_);  // what the source has dropped since is a gap
+        beginning_.on_searched(found.position.next);
         return locate_without_cursor(now_ms);
     }
     if (sought_ == Sought::confirmation) {
@@ -239,6 +227,7 @@ void PartitionCopy::on_searched(std::uint64_t now_ms, const HistorySearch::Found
         if (found.position.next < position_.next) lose_position();
         return;
     }
+    if (found.basis == Basis::none && beginning_.forget_floor()) return locate_without_cursor(now_ms);
     ReadPosition position = found.position;
     // A leader never serves less than before in one epoch, unless its machine was resumed from a snapshot.
     const Epoch leading = route_.source.side == Side::system ? position.last_epoch : leader_epoch_;
@@ -260,7 +249,7 @@ void PartitionCopy::on_searched(std::uint64_t now_ms, const HistorySearch::Found
     if (found.basis == Basis::none || found.basis == Basis::unseen)
         position =
             last != nullptr ? ReadPosition{last->cursor.next, last->cursor.last_epoch} : ReadPosition{position.next};
-    may_have_early_gap_ = false;
+    beginning_.rule_out_early_gap();
     resume_at(position);
     located_ms_ = now_ms;
     // The step tells the receiver that the cursor of this history's former mesh id has ended.
@@ -280,7 +269,7 @@ void PartitionCopy::resume_at(const ReadPosition& position) {
     if (position.next < track_.sent()) pair_->growth.start_over();
     position_ = position;
     track_ = CursorTrack(position);
-    is_partial_ = needs_partial_cursor();
+    is_partial_ = !permitted_.empty() || passes_records(route_, *pair_, beginning_, history_);
     if (const CursorHistory* known = history_.cursor_at(name(), position)) attach(known->topic_id);
     relies_on_history_ = position.next != track_.head().next && !history_.epochs_of(name().tag()).empty();
     if (missed_before > missed_) deletes_.forget();
@@ -317,9 +306,8 @@ void PartitionCopy::on_leader_epoch(Epoch epoch) {
 
 std::optional<RequestBody> PartitionCopy::question() const {
     if (stage_ == Stage::start) {
-        const std::uint64_t time_ms = route_.link.from_end ? route_.link.created_ms : route_.link.from_ms;
-        return ListOffsetsRequest{pair_->source, index_, ListOffsetsRequest::At::time,
-                                  time_ms,       false,  Isolation::committed};
+        return ListOffsetsRequest{pair_->source,        index_, ListOffsetsRequest::At::time,
+                                  beginning_.time_ms(), false,  Isolation::committed};
     }
     if (stage_ != Stage::records || !deletes_.needs_horizon()) return std::nullopt;
     return fetch_of(pair_->source, index_, end_, 1, 0);
@@ -333,8 +321,7 @@ void PartitionCopy::on_answer(const Reply& reply) {
         return reading_.on_error(reply.now_ms, route_.source.side, error->status);
     }
     if (const auto* listed = std::get_if<ListOffsetsResponse>(&reply.body)) {
-        // A runner that has run since the link's creation knows the end whatever the records' timestamps are.
-        start_floor_ = route_.link.from_end ? std::min(listed->offset, first_end_) : listed->offset;
+        beginning_.on_listed(listed->offset);
         reading_.on_success();
         return locate(reply.now_ms);
     }
@@ -388,7 +375,8 @@ void PartitionCopy::on_source_error(std::uint64_t now_ms, const FetchedPart& par
     }
     if (!gap_end) {
         lag_before_doubt_ = lag_records();
-        first_offset_ = start_ = end_ = {};
+        beginning_.reset_first({});
+        start_ = end_ = {};
         reading_.on_error(now_ms, route_.source.side, {ErrorCode::not_leader, part.message});
         return lose_position();
     }
@@ -401,7 +389,10 @@ bool PartitionCopy::confirm_gap(std::uint64_t now_ms) {
     const Dropped dropped = std::exchange(dropped_, {});
     if (dropped.end <= position_.next) return true;
     if (start_ < dropped.start) return false;
-    const std::uint64_t missed = offsets_between(std::max(position_.next, gap_floor_), dropped.end);
+    const Offset first_missed = beginning_.has_lost_floor(position_.next, dropped.end)
+                                    ? std::max(beginning_.first(), restored_end(pair_->source_ancestors, index_))
+                                    : std::max(position_.next, gap_floor_);
+    const std::uint64_t missed = offsets_between(first_missed, dropped.end);
     position_.next = dropped.end;
     missed_ += missed;
     if (missed != 0) gap_ms_ = now_ms;
@@ -439,15 +430,13 @@ bool PartitionCopy::continues_position(std::uint64_t now_ms, const BatchHeader& 
 }
 
 void PartitionCopy::on_records(std::uint64_t now_ms, const BatchRun& run, Buffer batches) {
-    // If the oldest record is younger than the link, the records before it may have been due, too.
-    const std::uint64_t created_ms = route_.link.created_ms;
-    if (std::exchange(may_have_early_gap_, false) && position_.next == first_offset_ && gap_floor_ == Offset{} &&
-        created_ms != 0 && run.first.append_time_ms > created_ms) {
-        missed_ += std::exchange(first_offset_, {}).value;
+    const std::uint64_t early_gap = beginning_.take_early_gap(position_.next, run.first.append_time_ms);
+    if (early_gap != 0 && gap_floor_ == Offset{}) {
+        missed_ += early_gap;
         gap_ms_ = now_ms;
     }
     // A restore may have taken the empty topic since it was described.
-    if (first_end_ == Offset{} && description_wanted_ == 0 && !history_.has_cursor_of(name()) &&
+    if (beginning_.was_empty() && description_wanted_ == 0 && !history_.has_cursor_of(name()) &&
         !route_.source.is_release_0_2)
         description_wanted_ = pair_->description_wanted = pair_->descriptions_asked + 1;
     if (pair_->is_source_compacted && !has_caught_up_ && run.hole && run.end > gap_floor_)
@@ -467,9 +456,10 @@ void PartitionCopy::drop_batches() {
 
 std::uint64_t PartitionCopy::unsent_bytes() const { return offsets_between(position_.next, end_) * bytes_per_offset_; }
 
-std::optional<Offset> PartitionCopy::sent_end() const {
-    if (!was_located_) return std::nullopt;
-    return std::max(track_.is_settled() ? position_.next : std::min(track_.sent(), position_.next), floor_);
+CopyProgress PartitionCopy::progress() const {
+    if (!was_located_) return {beginning_.first()};
+    const Offset done = track_.is_settled() ? position_.next : std::min(track_.sent(), position_.next);
+    return {beginning_.first(), beginning_.floor().value_or(Offset{}), std::max(done, floor_), track_.is_settled()};
 }
 
 std::uint64_t PartitionCopy::lag_records() const {

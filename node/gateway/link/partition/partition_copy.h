@@ -23,6 +23,7 @@
 #include <vector>
 
 #include "node/gateway/link/partition/batch_run.h"
+#include "node/gateway/link/partition/copy_start.h"
 #include "node/gateway/link/partition/cursor_track.h"
 #include "node/gateway/link/partition/history_search.h"
 #include "node/gateway/link/partition/missed_deletes.h"
@@ -41,6 +42,14 @@ struct Piece {
     OriginCursor to;
     std::uint32_t records = 0;
     std::uint64_t origin = 0;  // the source_tag() of the records' origin
+};
+
+struct CopyProgress {
+    Offset first;  // see CopyStart
+    // These two are absent until the copy knows its cursor.
+    std::optional<Offset> start{};  // where the link's definition lets the copy begin
+    std::optional<Offset> sent{};   // the receiver has all that the link has to copy below it
+    bool is_settled = false;        // and nothing beyond it from this copy
 };
 
 class PartitionCopy {
@@ -104,15 +113,7 @@ class PartitionCopy {
     // An estimate.
     std::uint64_t unsent_bytes() const;
     std::uint64_t lag_records() const;
-    // Where the link's definition lets the copy begin; nullopt until the copy knows its cursor.
-    std::optional<Offset> start() const {
-        return was_located_ ? std::optional(start_floor_.value_or(Offset{})) : std::nullopt;
-    }
-    Offset first_offset() const { return first_offset_; }
-    // The receiver has all that the link has to copy below this offset; nullopt until the copy knows its cursor.
-    std::optional<Offset> sent_end() const;
-    // True if the receiver has nothing beyond that from this copy.
-    bool is_settled() const { return was_located_ && track_.is_settled(); }
+    CopyProgress progress() const;
     // True once the receiver is known to have all that there is to copy.
     bool is_caught_up() const {
         return is_located_ && track_.is_settled() && !is_behind() && missed_ == track_.head().missed;
@@ -124,7 +125,6 @@ class PartitionCopy {
         return {route_.source.mesh_id, with_cursor_mark(pair_->source_id, is_partial_ ? route_.cursor_mark() : 0),
                 index_};
     }
-    bool needs_partial_cursor() const;
     void locate(std::uint64_t now_ms);
     // False unless the source is Kafka, which may have given the offsets from `fork` on to other records.
     bool begin_generation(std::uint64_t now_ms, const ReadPosition& fork);
@@ -187,12 +187,9 @@ class PartitionCopy {
     bool has_caught_up_ = false;  // lately, so that fetched records are new
     std::uint64_t caught_up_ms_ = 0;
 
-    Offset first_offset_;                // where a copy without a cursor begins
-    Offset first_end_;                   // of the source, when the runner first saw it
-    bool may_have_early_gap_ = false;    // before first_offset_
-    std::optional<Offset> start_floor_;  // where the link's definition lets such a copy begin
-    Offset floor_;                       // the records below it are not wanted
-    Offset gap_floor_;                   // and none below this one counts as missed
+    CopyStart beginning_;
+    Offset floor_;      // the records below it are not wanted
+    Offset gap_floor_;  // and none below this one counts as missed
     std::uint64_t description_wanted_ = 0;
 
     // According to errors, which may be about another topic of the same name: the log's start, and where reading can
