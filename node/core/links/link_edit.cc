@@ -43,6 +43,22 @@ bool is_invited(const StoredLink& link) {
     return remote_kind_of(link.definition) == RemoteKind::sedge && !link.definition.remote.user.empty();
 }
 
+// Sites from one image would otherwise all be the user who enrols first.
+bool is_clone_with_own_user(const StoredLink& link, const StoredLink& old) {
+    const std::string& first_mesh = old.definition.memory.mesh_id;
+    return link.definition.remote.user != old.definition.remote.user && !first_mesh.empty() &&
+           first_mesh != link.definition.memory.mesh_id;
+}
+
+std::string kept_user_text(const StoredLink& old, const StoredLink& link) {
+    const std::string& user = old.definition.remote.user;
+    if (!is_invited(old) || link.definition.remote.user == user ||
+        link.definition.public_key != old.definition.public_key)
+        return {};
+    return "the link keeps its user key, so it stays the user '" + printable(user) +
+           "' if the hub has enrolled that; for another user, delete the link first";
+}
+
 // A replacement begins a topic where the link before it did.
 void set_starts(const LinkEdit& edit, const LinkDefinition& old, LinkDefinition& link) {
     LinkMemory& memory = link.memory;
@@ -121,7 +137,7 @@ Result<LinkResponse> put_link(const LinkEdit& edit, const LinkKeyring& keyring, 
                               "' has made its own key for an invitation, which only the hub's admin could replace; "
                               "give --invitation again, or delete the link first"};
         }
-        keyring.keep_enrolment(*old, link);
+        if (!is_clone_with_own_user(edit.link, *old)) keyring.keep_enrolment(*old, link);
         // A script that creates its links at each run must not resume one that an operator has paused.
         if (edit.kind == LinkEdit::Kind::create) link.definition.paused = old->definition.paused;
         LinkDefinition repeated = link.definition;
@@ -146,7 +162,8 @@ Result<LinkResponse> put_link(const LinkEdit& edit, const LinkKeyring& keyring, 
         const std::vector<std::string>& copied = each.is_pull ? link.definition.pull : link.definition.push;
         return each.topic.empty() ? copied.empty() : !link_matches(copied, each.topic);
     });
-    std::string warning = old != nullptr ? left_session_text(old->definition, link.definition) : "";
+    std::string warning =
+        old != nullptr ? left_session_text(old->definition, link.definition) + kept_user_text(*old, link) : "";
     if (!store_link(link, value)) {
         memory.push_starts.reset();
         if (!store_link(link, value)) return links_are_full();

@@ -32,7 +32,7 @@ class LinkKeyring {
     bool can_run(const StoredLink& link) const { return link.secrets.empty() || unseal(link); }
     // True if the link has a key or a password, and the mesh stores it as it is.
     bool exposes_secret(const StoredLink& link) const;
-    // If `old` was enrolled under the same name, `link` takes over its identity.
+    // If `link` has an invitation, it takes over the identity of `old`, which the hub may have enrolled.
     void keep_enrolment(const StoredLink& old, StoredLink& link) const;
     // Brings the copies of all links up to date with this node's mesh secrets. False if that changes nothing.
     bool reseal(LinkRegister& value) const;

@@ -432,3 +432,16 @@ def test_sites_at_three_nodes_never_exceed_the_count(new_node, keys):
     for node in mesh.nodes:
         wait_until(lambda node=node: users_of(node).keys() == enrolled, "each node knows these users, and no others")
     assert invitation.shown()["used"] == uses
+
+
+def test_a_site_from_an_image_enrols_under_its_own_name(hub, new_node):
+    invitation = invite(hub, "image", "--uses", "2")
+    site = new_node("copy").start()
+    write(site, TOPIC, VALUES)
+    link(site, invitation.file, "master", name="up")
+    expect_pushed(hub, "master")
+    assert b"stays the user 'master'" in link(site, invitation.file, "typo", "--replace", name="up").stderr
+    site.stop()
+    assert site.run_to_end("--new-identity").returncode == 0
+    link(site.start(), invitation.file, "copy", "--replace", name="up")
+    expect_pushed(hub, "copy")
