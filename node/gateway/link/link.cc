@@ -106,17 +106,25 @@ void Link::follow_connection() {
     }
 }
 
+bool Link::is_key_limited() const {
+    const std::optional<Flow>& pull = flows_[1];
+    return pull &&
+           std::ranges::any_of(pull->topics(), [](const auto& each) { return each.second.pair().is_key_limited; });
+}
+
 // The order of creation only chooses which link goes on, and is the same for every runner.
 CursorRivals Link::cursor_rivals(const All& all) const {
     CursorRivals rivals;
     for (const auto& other : all) {
         const LinkDefinition& link = other->definition_;
-        if (!may_be_rivals(definition_, link) ||
+        const bool reads_other_keys =
+            link.public_key != definition_.public_key && (is_key_limited() || other->is_key_limited());
+        if (!may_be_rivals(definition_, link, reads_other_keys) ||
             std::tie(definition_.created_ms, definition_.name) < std::tie(link.created_ms, link.name))
             continue;
         const std::string& far_id = other->far_.mesh_id.empty() ? link.memory.far_id : other->far_.mesh_id;
         if (far_id.empty() ? !link.paused && !other->uplink_.stall() : far_id == far_.mesh_id)
-            rivals.push_back({&link, !far_id.empty()});
+            rivals.push_back({&link, !far_id.empty(), reads_other_keys});
     }
     return rivals;
 }

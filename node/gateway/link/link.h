@@ -44,6 +44,7 @@ class Link {
     bool knows_own_mesh(Moment& moment);
     void follow_connection();
     void take_notes(Moment& moment);
+    bool is_key_limited() const;
     CursorRivals cursor_rivals(const All& all) const;
     Sample sample(std::uint64_t now_ms) const;
     void add_rates(LinkStatus& status, std::uint64_t now_ms) const;

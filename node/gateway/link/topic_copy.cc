@@ -53,11 +53,12 @@ void TopicCopy::give_way_to(std::uint64_t now_ms, const CursorRival* rival) {
     pair_->has_rival = rival != nullptr;
     if (rival == nullptr || !rival->is_certain) return rival_stall_.reset();
     if (rival_stall_) return;
-    rival_stall_ = {"cursor_shared",
-                    "link '" + rival->link->name + "' copies '" + pair_->source +
-                        "' to the same place under another address, and each link would skip records of the other; "
-                        "give this link another target with --as",
-                    now_ms};
+    rival_stall_ = {
+        "cursor_shared",
+        "link '" + rival->link->name + "' copies '" + pair_->source +
+            "' to the same place under another address or user, and each link would skip records of the other; "
+            "give this link another target with --as",
+        now_ms};
 }
 
 void TopicCopy::poll(Moment& moment, bool is_connected, const Periods& periods) {

@@ -30,6 +30,7 @@ struct TopicPair {
     TopicId target_id{};
     bool is_target_compacted = false;
     std::uint64_t target_doubts = 0;  // each makes the idle copies read their cursors
+    bool is_key_limited = false;      // the source lets the link read only some keys
     bool has_rival = false;           // see cursor_rivals.h
 };
 
