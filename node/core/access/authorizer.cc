@@ -134,6 +134,18 @@ concept ManagesUsers = OneOf<Body, AddUserRequest, AlterUserRequest, RemoveUserR
                              RemovePermissionRequest, RevokeUserRequest, ListRevocationsRequest,
                              CreateInvitationRequest, DeleteInvitationRequest, ListInvitationsRequest>;
 
+// Tells a link that the record is at fault, and not its user.
+std::optional<Offset> first_forbidden_copy(ByteView batch, const KeyMatcher& permitted) {
+    const auto header = read_batch_header(batch);
+    std::optional<Offset> found;
+    if (!header.ok() || header->extension_bytes == 0) return found;
+    (void)for_each_record(batch, [&](Offset offset, const RecordView& record) {
+        if (!permitted.matches(record.key)) found = offset;
+        return !found;
+    });
+    return found;
+}
+
 }  // namespace
 
 // The sender is not a superuser. That includes other nodes, which never forward requests about users.
@@ -179,6 +191,11 @@ bool Authorizer::admit_keys(const ConnectionId& from, const Request& request, In
         // The leader rejects a request with a body in both places.
         const ByteView batch = message.frames() > 1 ? message.bytes(1) : message.bytes(0).subspan(request.header_bytes);
         status = check_write(from, "produce", *produce, batch);
+        if (status.code == ErrorCode::not_authorized && produce->acks != Acks::none) {
+            const KeyMatcher permitted(permitted_keys(from, Operation::write, produce->topic));
+            responder_.reject(from, request.correlation_id, std::move(status), first_forbidden_copy(batch, permitted));
+            return false;
+        }
     } else if (const auto* get = std::get_if<GetKeyRequest>(&request.body)) {
         status = check_key(from, "get_key", Operation::read, get->topic, get->key);
     } else if (const auto* cursors = std::get_if<OriginCursorsRequest>(&request.body)) {

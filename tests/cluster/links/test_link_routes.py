@@ -16,6 +16,7 @@ from link_support import (
     wait_caught_up,
     wait_for_link,
     wait_stalled,
+    wait_stored,
     write,
 )
 from uplink_proxy import UplinkProxy
@@ -184,6 +185,41 @@ def test_another_user_with_another_filter_does_not_begin_again(new_node, keys, s
         )
         wait_until(lambda: len(values_of(hub, "t")) == 2, "the record")
     assert "owns its cursor" in wait_stalled(site, "up", "not_authorized")["stall"]["message"]
+
+
+def link_as(site, hub, user, *options):
+    login = remote_options(hub.keys.as_user(user))
+    Sedge(site).run("link", "create", user, "--remote", hub.address, *login, *options, "--no-wait")
+
+
+def test_pulls_of_users_with_different_keys_cannot_share_a_cursor(new_node, keys, site):
+    hub = new_node("hub", keys=keys).start()
+    produce(hub, *keyed("alarm/1", "heat/1"))
+    for user in ("alarm", "heat"):
+        add_user([hub], user, [])
+        Sedge(hub).run("acl", "allow", user, "read", "--topic", "t", "--key", f"{user}/#")
+        link_as(site, hub, user, "--pull", "t")
+    wait_stored(site, "t", 1)
+    produce(hub, *keyed("alarm/2", "heat/2", "alarm/3"))
+    assert "'alarm'" in wait_stalled(site, "heat", "cursor_shared")["stall"]["message"]
+    wait_until(lambda: b"alarm/3" in values_of(site, "t"), "the last record")
+    assert values_of(site, "t") == [b"alarm/1", b"alarm/2", b"alarm/3"]
+
+
+def test_a_site_that_may_write_only_its_keys_does_not_stall_at_a_neighbours(new_node, keys, site):
+    hub, neighbour = new_node("hub", keys=keys).start(), new_node("neighbour").start()
+    Sedge(hub).run("topic", "create", "t", "-c", "cleanup=compact")
+    for node, user in ((neighbour, "a"), (site, "b")):
+        Sedge(node).run("topic", "create", "t", "-c", "cleanup=compact", "-c", "linked_both_ways=true")
+        add_user([hub], user, [("read", "topic", "t")])
+        Sedge(hub).run("acl", "allow", user, "write", "--topic", "t", "--key", f"{user}/#")
+        link_as(node, hub, user, "--push", "t", "--pull", "t")
+    produce(neighbour, *keyed("a/1"))
+    wait_until(lambda: values_of(site, "t").count(b"a/1") >= 2, "the site repeats its neighbour's setting")
+    produce(site, *keyed("b/1"))
+    wait_until(lambda: b"b/1" in values_of(hub, "t"), "the site's own setting")
+    produce(site, *keyed("a/2"))
+    wait_stalled(site, "b", "not_authorized")
 
 
 def test_two_filters_cannot_share_a_cursor_under_two_addresses(site, hub):

@@ -66,6 +66,7 @@ void PartitionCopy::start_over() {
 
 void PartitionCopy::lose_position() {
     is_located_ = false;
+    forbidden_.reset();
     start_over();
 }
 
@@ -357,6 +358,7 @@ void PartitionCopy::on_fetched(std::uint64_t now_ms, const FetchedPart& part, Bu
     if (!run.ok()) return reading_.on_error(now_ms, route_.source.side, run.status());
     if (search_) return on_probe(now_ms, part, &run->first);
     permitted_ = part.permitted;
+    pair_->is_key_limited = !permitted_.empty();
     if (!permitted_.empty() && !is_partial_) return lose_position();
     if (continues_position(now_ms, run->first)) on_records(now_ms, *run, std::move(batches));
 }

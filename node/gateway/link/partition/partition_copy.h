@@ -164,7 +164,8 @@ class PartitionCopy {
     // A record that is too large is not fetched again before then, unless the target's limit rises.
     std::uint64_t too_large_until_ms_ = 0;
     std::uint64_t too_large_for_bytes_ = 0;
-    Offset refused_;  // the receiver has refused the record there, so a piece ends before it
+    Offset refused_;                   // the receiver has refused the record there, so a piece ends before it
+    std::optional<Offset> forbidden_;  // the same, if the link's user may not write that record's key
 
     ReadPosition position_;
     bool is_located_ = false, was_located_ = false;

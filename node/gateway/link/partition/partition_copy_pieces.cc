@@ -54,16 +54,16 @@ std::optional<Piece> PartitionCopy::take_piece(std::uint64_t now_ms, std::uint64
     assert(stage_ == Stage::records && !search_ && spent_bytes_ <= batches_.size());
     Moment moment(now_ms);
     if (batches_.empty() || (must_step_ && owes_step(moment))) return seal({});
+    const bool is_trial = writing_.is_failing() || (forbidden_ && *forbidden_ + 1 == position_.next);
     const auto cut = [&](Offset until) {
         // A far node has cut already, and its holes may stand for records that it has left out.
-        const CutRules rules{
-            to_size(std::min(max_bytes, writing_.is_failing() ? kTrialPieceBytes : pair_->max_batch_bytes)),
-            route_.codec(),
-            route_.receiver.mesh_id,
-            ratio_,
-            route_.source.side != Side::far,
-            until,
-            KeyMatcher(route_.does_source_filter() ? std::vector<std::string>() : route_.link.keys)};
+        const CutRules rules{to_size(std::min(max_bytes, is_trial ? kTrialPieceBytes : pair_->max_batch_bytes)),
+                             route_.codec(),
+                             route_.receiver.mesh_id,
+                             ratio_,
+                             route_.source.side != Side::far,
+                             until,
+                             KeyMatcher(route_.does_source_filter() ? std::vector<std::string>() : route_.link.keys)};
         return cut_for_target(ByteView(batches_).subspan(spent_bytes_), position_.next, rules,
                               {route_, *pair_, index_});
     };
@@ -73,8 +73,12 @@ std::optional<Piece> PartitionCopy::take_piece(std::uint64_t now_ms, std::uint64
     auto piece = cut(is_fork ? position_.next + 1 : refused_ > position_.next ? refused_ : Offset{UINT64_MAX});
     PieceVerdict verdict;
     if (piece.ok() && piece->header.records != 0) {
-        const std::optional<Offset> floor = find_floor(*piece);
+        std::optional<Offset> floor = find_floor(*piece);
         if (!floor) return std::nullopt;
+        if (forbidden_ == piece->header.base_offset && begins_with_returned_write(*piece, *pair_)) {
+            floor = std::max(*floor, piece->header.base_offset + 1);
+            must_step_ = true;  // or the next refusal would lead back to this record
+        }
         verdict = judge_piece(*piece, *pair_, history_, route_.source.is_release_0_2 ? 0 : name().tag(),
                               inherited_range(pair_->source_ancestors, index_, piece->header.base_offset), *floor);
         if (verdict.until < piece->next) piece = cut(verdict.until);
@@ -192,6 +196,10 @@ void PartitionCopy::on_piece_reply(const Reply& reply, const OriginCursor& to, s
         if (error->status.code == ErrorCode::out_of_order_sequence && origin != 0 && origin != name().tag())
             add_origin_to_ask(rejected_origins_, origin);
         refused_ = error->next_offset.value_or(refused_);
+        if (error->status.code == ErrorCode::not_authorized && error->next_offset && forbidden_ != refused_) {
+            forbidden_ = refused_;
+            return start_over();  // the copy may be able to leave the record out
+        }
         return on_receiver_error(reply.now_ms, error->status);
     }
     writing_.on_success();

@@ -1,7 +1,9 @@
 #include "node/gateway/link/partition/unwanted_records.h"
-#include "schema/util/owner_hash.h"
 
 #include <algorithm>
+
+#include "schema/keys/write_rank.h"
+#include "schema/util/owner_hash.h"
 
 namespace sedge::gateway::link {
 namespace {
@@ -76,6 +78,18 @@ PieceVerdict judge_piece(const BatchPiece& piece, const TopicPair& pair, const R
             return is_left_to_origin(piece, pair, each);
         });
     return {count < piece.header.count ? base + count : piece.next, unwanted == 0, is_judged_by_timestamp};
+}
+
+bool begins_with_returned_write(const BatchPiece& piece, const TopicPair& pair) {
+    bool is_returned = std::ranges::any_of(pair.target_ancestors, [&piece](const TopicAncestor& each) {
+        return piece.extension.has_been_in(each.mesh_id);
+    });
+    (void)for_each_record(assemble_batch(piece.header, {}, piece.body),
+                          [&](Offset /*offset*/, const RecordView& record) {
+                              is_returned = is_returned || stated_rank(record).has_value();
+                              return false;
+                          });
+    return is_returned;
 }
 
 std::optional<ShippedLines> lines_of(const BatchPiece& piece, const TopicPair& pair, std::string_view source_mesh) {

@@ -29,4 +29,8 @@ Offset end_of_received_lines(const BatchPiece& piece, const ShippedLines& lines,
 // No receiver takes such records.
 bool has_too_many_hops(const BatchPiece& piece, std::string_view source_mesh);
 
+// True if the piece's first record only returns a write: it repeats a key's winner, or has been in the mesh that the
+// target was restored from. A user who may not write its key need not bring it.
+bool begins_with_returned_write(const BatchPiece& piece, const TopicPair& pair);
+
 }  // namespace sedge::gateway::link
