@@ -2,7 +2,7 @@
 
 import shutil
 
-from harness import Sedge, wait_until
+from harness import Mesh, Sedge, wait_until
 from link_support import create_link, expect, numbered, values_of, wait_caught_up, wait_for_link, wait_stored, write
 
 
@@ -128,6 +128,28 @@ def test_the_gap_of_a_deleted_source_outlasts_a_restart(new_node):
     hub.start()
     wait_for_link(site.start(), "up", lambda link: link["state"] == "caught_up", "it has caught up")
     assert "dropped 3 records" in Sedge(site).advice("link_gap")
+
+
+def test_a_push_keeps_the_records_of_a_log_that_begins_again_during_an_outage(new_node):
+    hub, mesh = new_node("hub").start(), Mesh(new_node, 3).start()
+    runner = mesh.nodes[0]
+    for number in range(3):
+        mesh.create_topic(f"t{number}", 1, 1)
+    topic = next(f"t{number}" for number in range(3) if mesh.leader(f"t{number}") is not runner)
+    holder = mesh.leader(topic)
+    create_link(runner, "up", hub, "--push", topic, "--keep-until-sent")
+    sent = write(runner, topic, numbered(0, 20))
+    expect(hub, topic, sent)
+    wait_caught_up(runner, "up")
+    hub.stop()
+    holder.kill()
+    shutil.rmtree(holder.data)
+    holder.start()
+    sent += write(runner, topic, numbered(20, 25))
+    shown = wait_for_link(runner, "up", lambda link: link["lag_records"] == 5, "the new records are its lag")
+    assert shown["topics"][0]["partitions"] == []  # so retention holds them
+    hub.start()
+    expect(hub, topic, sent)
 
 
 def test_a_restore_names_the_links_that_fill_its_topic(new_node, tmp_path):

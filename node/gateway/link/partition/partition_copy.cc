@@ -276,6 +276,8 @@ void PartitionCopy::resume_at(const ReadPosition& position) {
     if (missed_before > missed_) deletes_.forget();
     skipped_ = 0;
     dropped_ = {};
+    sent_when_described_ = {};
+    rewound_records_.reset();
     has_caught_up_ = false;
     is_located_ = was_located_ = true;
     stage_ = Stage::records;
@@ -298,6 +300,13 @@ void PartitionCopy::on_described(std::uint64_t now_ms, const PartitionInfo& sour
     if (source.end > source.start)
         bytes_per_offset_ = std::max<std::uint64_t>(source.bytes / (source.end - source.start), 1);
     on_leader_epoch(source.epoch);
+    if (route_.is_pull()) return;
+    // The log may come back without what was sent, and only its own node knows the epoch of one without replicas.
+    const bool lacks_sent = source.end < sent_when_described_;
+    sent_when_described_ = track_.sent();
+    if (is_located_ && (lacks_sent || !source.leader)) lose_position();
+    if (source.leader)
+        rewound_records_ = lacks_sent ? std::optional(offsets_between(source.start, source.end)) : std::nullopt;
 }
 
 void PartitionCopy::on_leader_epoch(Epoch epoch) {
@@ -460,13 +469,18 @@ std::uint64_t PartitionCopy::unsent_bytes() const { return offsets_between(posit
 
 CopyProgress PartitionCopy::progress() const {
     if (!was_located_) return {beginning_.first()};
+    if (rewound_records_) {
+        const std::uint64_t unsent = std::min(end().value, std::max<std::uint64_t>(*rewound_records_, 1));
+        return {beginning_.first(), beginning_.floor().value_or(Offset{}), Offset{end().value - unsent}, true};
+    }
     const Offset done = track_.is_settled() ? position_.next : std::min(track_.sent(), position_.next);
     return {beginning_.first(), beginning_.floor().value_or(Offset{}), std::max(done, floor_), track_.is_settled()};
 }
 
 std::uint64_t PartitionCopy::lag_records() const {
     const Offset done = track_.is_settled() ? position_.next : std::min(track_.sent(), position_.next);
-    return std::max(offsets_between(std::max({done, start_, floor_}), end_), lag_before_doubt_);
+    return std::max(offsets_between(std::max({done, start_, floor_}), end_),
+                    std::max(lag_before_doubt_, rewound_records_.value_or(0)));
 }
 
 void PartitionCopy::add_to(LinkTopicStatus& status, std::uint64_t now_ms, std::uint64_t wall_ms) const {

@@ -204,6 +204,8 @@ class PartitionCopy {
     Offset batches_end_;
     Offset start_, end_;                  // of the source, as last seen
     std::uint64_t lag_before_doubt_ = 0;  // an error that has reset the offsets may be about another topic of this name
+    Offset sent_when_described_;          // a later description that ends below it is of a log that has lost its end
+    std::optional<std::uint64_t> rewound_records_;  // of such a log; all may be unsent
     std::uint64_t bytes_per_offset_ = 1;
     std::size_t ratio_ = 4;
 
