@@ -173,7 +173,7 @@ void DeletedSources::take_notes(Moment& moment) {
         const std::uint64_t unsent = unsent_records(deleted, now_ms);
         if (is_counted(deleted, now_ms) && (deleted.was_remembered || unsent != 0)) note(id, deleted.name, unsent);
     }
-    if (!news.deleted.empty() && notes_.may_note(moment)) notes_.note(std::move(news));
+    if (!news.deleted.empty()) notes_.note(moment, std::move(news));
 }
 
 void DeletedSources::add_to(LinkStatus& status, std::uint64_t now_ms, std::uint64_t wall_ms) const {

@@ -132,7 +132,7 @@ CursorRivals Link::cursor_rivals(const All& all) const {
 void Link::take_notes(Moment& moment) {
     const LinkMemory& known = definition_.memory;
     const auto& [push, pull] = flows_;
-    if (!notes_.may_note(moment)) return;
+    if (notes_.is_noting()) return;
     LinkMemory news;
     // One at a time, since a list may find no space.
     if (!far_.mesh_id.empty() && known.far_id != far_.mesh_id && remote_kind_of(definition_) != RemoteKind::mqtt) {
@@ -141,7 +141,7 @@ void Link::take_notes(Moment& moment) {
         if (push && !definition_.from_end && !known.push_starts) news.push_starts = push->starts();
         if (pull && !news.push_starts && !known.pull_starts) news.pull_starts = pull->starts();
     }
-    if (news != LinkMemory{}) notes_.note(std::move(news));
+    if (news != LinkMemory{}) notes_.note(moment, std::move(news));
 }
 
 Backlogs Link::backlogs() const {

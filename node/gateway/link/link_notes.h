@@ -10,9 +10,11 @@ class LinkNotes {
     LinkNotes(const LinkDefinition& link, const LinkTuning& tuning, RequestChannel& local)
         : link_(link), tuning_(tuning), call_(local) {}
 
-    bool may_note(Moment& moment) const { return !call_.is_pending() && moment.has_reached(due_ms_); }
-    // Requires may_note(). The link's definition shows the result.
-    void note(LinkMemory memory) {
+    bool is_noting() const { return call_.is_pending(); }
+    // Call it until the link's definition shows the result. Only a repeat waits.
+    void note(Moment& moment, LinkMemory memory) {
+        if (is_noting() || (memory == last_ && !moment.has_reached(due_ms_))) return;
+        last_ = memory;
         call_.start(NoteLinkRequest{link_.name, link_.id, std::move(memory)}, [this](const Reply& reply) {
             // The mesh has an older node, or no space.
             const bool lasts = reply.status().code == ErrorCode::invalid_config;
@@ -26,6 +28,7 @@ class LinkNotes {
     const LinkDefinition& link_;
     const LinkTuning& tuning_;
     RequestChannel::Call call_;
+    LinkMemory last_;
     std::uint64_t due_ms_ = 0;
 };
 

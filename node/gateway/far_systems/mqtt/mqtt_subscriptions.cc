@@ -27,8 +27,8 @@ void MqttSubscriptions::on_open(bool has_session) {
 }
 
 void MqttSubscriptions::poll(Moment& moment, MqttConnection& connection) {
-    if (is_subscribed_ && context_.link.memory.subscribed_as != client_id_of(context_) && notes_.may_note(moment))
-        notes_.note({.subscribed_as = client_id_of(context_)});
+    if (is_subscribed_ && context_.link.memory.subscribed_as != client_id_of(context_))
+        notes_.note(moment, {.subscribed_as = client_id_of(context_)});
     if (!asked_.empty() || !unsubscribing_.empty()) return;
     if (moment.has_reached(ask_ms_)) subscribe(connection);
     // Only then, so that no message falls between an old filter and a new one.
