@@ -68,8 +68,10 @@ def wait_stored(node: Node, topic: str, count: int) -> None:
 
 
 def values_of(node: Node, topic: str) -> list[bytes]:
-    """Of partition 0."""
-    return Sedge(node).run("consume", topic, "-p", "0", "-e").stdout.split(b"\n")[:-1]
+    """Of partition 0; none while a link has yet to create the topic."""
+    done = Sedge(node).run("consume", topic, "-p", "0", "-e", ok=False)
+    assert done.returncode == 0 or b"[unknown_topic" in done.stderr, done.stderr.decode()
+    return done.stdout.split(b"\n")[:-1]
 
 
 def numbered(first: int, end: int, random_bytes: int = 0) -> list[bytes]:
