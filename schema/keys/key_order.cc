@@ -1,6 +1,7 @@
 #include "schema/keys/key_order.h"
 
 #include <algorithm>
+#include <cassert>
 #include <tuple>
 
 #include "schema/batch/crc32c.h"
@@ -47,6 +48,24 @@ bool is_later_sighting(ByteView key, const PartitionHistory& counts, std::uint64
         return first.follows(second);
     return std::tie(one.timestamp_ms, first.greatest, one.partition) >
            std::tie(other.timestamp_ms, second.greatest, other.partition);
+}
+
+std::size_t last_sighting(ByteView key, const PartitionHistory& counts, std::uint64_t own_mesh,
+                          std::span<const KeySighting> sightings) {
+    assert(!sightings.empty());
+    const auto is_followed = [&](const KeySighting& one) {
+        const PartitionCountRange range = counts_for(key, one.partition, counts);
+        return counts.size() > 1 && std::ranges::any_of(sightings, [&](const KeySighting& other) {
+                   return have_same_source(own_mesh, one, other) &&
+                          counts_for(key, other.partition, counts).follows(range);
+               });
+    };
+    std::optional<std::size_t> last;
+    for (std::size_t i = 0; i < sightings.size(); ++i) {
+        if (is_followed(sightings[i])) continue;
+        if (!last || is_later_sighting(key, counts, own_mesh, sightings[i], sightings[*last])) last = i;
+    }
+    return last.value_or(0);
 }
 
 bool is_stray_key(ByteView key, const PartitionHistory& counts, PartitionIndex partition) {

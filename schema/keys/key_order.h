@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string_view>
 #include <vector>
 
@@ -34,6 +35,11 @@ KeySighting sighting_of(PartitionIndex partition, const RecordView& record, cons
 // the mesh_tag() of the topic's mesh, and matters only with several counts.
 bool is_later_sighting(ByteView key, const PartitionHistory& counts, std::uint64_t own_mesh, const KeySighting& one,
                        const KeySighting& other);
+
+// The index of the last one among a key's records in different partitions. Three records can replace each other in a
+// circle, so those that another one is proved to follow drop out first. Requires a sighting.
+std::size_t last_sighting(ByteView key, const PartitionHistory& counts, std::uint64_t own_mesh,
+                          std::span<const KeySighting> sightings);
 
 // True if none of the counts puts the key into this partition.
 bool is_stray_key(ByteView key, const PartitionHistory& counts, PartitionIndex partition);

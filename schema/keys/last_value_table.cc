@@ -66,6 +66,27 @@ bool is_later_record(const PartitionHistory& counts, std::uint64_t own_mesh, con
     return is_later_sighting(one.key, counts, own_mesh, sighting_of(one), sighting_of(other));
 }
 
+void keep_last_record(const PartitionHistory& counts, std::uint64_t own_mesh, KeyRecord record, KeyRecord& last,
+                      std::vector<KeyRecord>& rivals) {
+    if (rivals.empty() && record.partition == last.partition) {
+        last = std::move(record);
+        return;
+    }
+    rivals.push_back(std::move(last));
+    std::erase_if(rivals, [&](const KeyRecord& each) { return each.partition == record.partition; });
+    rivals.push_back(std::move(record));
+    std::vector<KeySighting> sightings;
+    sightings.reserve(rivals.size());
+    for (const KeyRecord& each : rivals) sightings.push_back(sighting_of(each));
+    std::swap(rivals.at(last_sighting(rivals.back().key, counts, own_mesh, sightings)), rivals.back());
+    last = std::move(rivals.back());
+    rivals.pop_back();
+    // A writer with its own partitioner may have put the key into every partition.
+    std::erase_if(rivals, [&](const KeyRecord& each) {
+        return counts.size() == 1 || is_stray_key(each.key, counts, each.partition);
+    });
+}
+
 PartitionHistory partition_counts_of(const TopicInfo& topic) {
     return partition_counts_of(listed_setting(topic, kGrownFrom), static_cast<std::uint32_t>(topic.partitions.size()));
 }
@@ -86,19 +107,33 @@ LastValueTable::LastValueTable(const TopicInfo& topic, std::uint64_t own_mesh)
 void LastValueTable::add(KeyRecord record) {
     const auto [place, is_new] = records_.try_emplace(std::string(as_text(record.key)));
     KeyRecord& last = place->second;
-    if (!is_new && record.partition != last.partition && may_lose_tombstones_ && !unexplained_key_ &&
+    if (is_new) {
+        bytes_ += listed_bytes_of(record);
+        last = std::move(record);
+        return;
+    }
+    if (record.partition != last.partition && may_lose_tombstones_ && !unexplained_key_ &&
         is_unexplained(counts_, own_mesh_, record, last))
         unexplained_key_ = record.key;
-    const bool replaces =
-        is_new || record.partition == last.partition || is_later_record(counts_, own_mesh_, record, last);
-    if (!replaces) return;
-    bytes_ = bytes_ + listed_bytes_of(record) - (is_new ? 0 : listed_bytes_of(last));
-    last = std::move(record);
+    std::vector<KeyRecord> rivals = take_rivals(place->first);
+    bytes_ -= listed_bytes_of(last);
+    keep_last_record(counts_, own_mesh_, std::move(record), last, rivals);
+    bytes_ += listed_bytes_of(last);
+    for (const KeyRecord& each : rivals) bytes_ += listed_bytes_of(each);
+    if (!rivals.empty()) rivals_.emplace(place->first, std::move(rivals));
+}
+
+std::vector<KeyRecord> LastValueTable::take_rivals(const std::string& key) {
+    auto rivals = rivals_.extract(key);
+    if (!rivals) return {};
+    for (const KeyRecord& each : rivals.mapped()) bytes_ -= listed_bytes_of(each);
+    return std::move(rivals.mapped());
 }
 
 std::string LastValueTable::drop_last() {
     auto last = records_.extract(std::prev(records_.end()));
     bytes_ -= listed_bytes_of(last.mapped());
+    take_rivals(last.key());
     return std::move(last.key());
 }
 

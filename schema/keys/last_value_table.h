@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "schema/keys/key_order.h"
 #include "schema/last_values.h"
@@ -30,6 +31,10 @@ KeySighting sighting_of(const KeyRecord& record);
 // Of one key's records in two partitions; see is_later_sighting().
 bool is_later_record(const PartitionHistory& counts, std::uint64_t own_mesh, const KeyRecord& one,
                      const KeyRecord& other);
+// Takes the newest record of a key in one partition, and leaves the key's last one in `last`. `rivals` keeps those of
+// the other partitions that further records could make the last, see last_sighting().
+void keep_last_record(const PartitionHistory& counts, std::uint64_t own_mesh, KeyRecord record, KeyRecord& last,
+                      std::vector<KeyRecord>& rivals);
 
 PartitionHistory partition_counts_of(const TopicInfo& topic);
 // True if the response shows that the topic's past is unknown, although `topic` named it. A listing must begin again.
@@ -56,11 +61,14 @@ class LastValueTable {
     const std::optional<Buffer>& unexplained_key() const { return unexplained_key_; }
 
   private:
+    std::vector<KeyRecord> take_rivals(const std::string& key);
+
     PartitionHistory counts_;
     std::uint64_t own_mesh_;
     bool may_lose_tombstones_;
     std::optional<Buffer> unexplained_key_;
     Records records_;
+    std::map<std::string, std::vector<KeyRecord>, std::less<>> rivals_;
     std::size_t bytes_ = 0;
 };
 

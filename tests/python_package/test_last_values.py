@@ -138,6 +138,24 @@ def test_a_repeat_is_ordered_as_the_write_that_it_repeats(node, admin, store, na
     assert Sedge(node).lines("kv", "list", name) == [f"{key.decode()}\t{expected}"]
 
 
+@pytest.mark.parametrize("partitions", list(itertools.permutations(range(1, 4), 2)))
+def test_gets_and_listings_agree_on_three_records_that_replace_each_other(node, admin, store, name, partitions):
+    """The third follows the second by proof, the second the first by time, and the first the third by time."""
+    admin.create_topic(name, partitions=4, config={"cleanup": "compact"})
+    key = next(
+        key for key in numbers(5000) if [sedge.partition_for_key(key, count) for count in (4, 5, 7)] == [*partitions, 0]
+    )
+    rank = f"1/{key_order.mesh_tag('another')}/0/{crc32c(b'first', crc32c(key))}"
+    writes = (b"first", {"sedge.version": rank}, 2000), (b"second", {}, 3000), (b"third", {}, 1000)
+    for (value, headers, timestamp_ms), count in zip(writes, (5, 7, 7), strict=True):
+        with sedge.Producer(node.address) as producer:
+            producer.send(name, value, key, headers, timestamp_ms=timestamp_ms)
+        admin.alter_topic(name, partitions=count)
+    assert store.get(name, key).value == b"first"
+    assert values(store.list(name)) == [b"first"]
+    assert Sedge(node).lines("kv", "list", name) == [f"{key.decode()}\tfirst"]
+
+
 def test_a_listing_tells_the_mesh_of_a_key_in_two_partitions(node, admin, store, name):
     admin.create_topic(name, partitions=2, config={"cleanup": "compact"})
     with sedge.Producer(node.address) as producer:

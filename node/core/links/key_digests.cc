@@ -39,32 +39,36 @@ struct KeyDigests::Scan {
     PartitionIndex partition{};
     Offset next{};
     std::map<std::string, Last> keys{};
-    std::map<std::string, Last> rivals{};  // in this partition, of keys that an earlier one has too
+    std::map<std::string, std::vector<Last>> rivals{};  // of the keys that several partitions have
     std::size_t key_bytes = 0;
 
     void add(const std::vector<SharedBytes>& batches, Offset end) {
         const KeyMatcher wanted(request.keys), within(request.within), permitted(response.permitted);
-        const PartitionHistory counts = partition_counts_of(topic);
         for_each_keyed_record(batches, next, end, [&](const WalkedRecord& each) {
             const ByteView key = *each.record.key;
             if (!wanted.matches(key) || !within.matches(key) || !permitted.matches(key)) return;
             const Last last{sighting_of(partition, each.record, each.origin()),
                             each.record.value ? value_digest(key, *each.record.value) : 0};
             const auto [known, is_new] = keys.try_emplace(std::string(as_text(key)), last);
-            if (is_new) key_bytes += key.size() + kScannedEntryBytes;
-            if (!is_new && known->second.sighting.partition == partition)
-                known->second = last;
-            else if (!is_new)
-                rivals.insert_or_assign(known->first, last);
+            const bool has_moved = known->second.sighting.partition != partition;
+            if (is_new || has_moved) key_bytes += key.size() + kScannedEntryBytes;
+            if (has_moved) rivals[known->first].push_back(known->second);
+            known->second = last;
         });
         for_each_batch(batches, [&](const BatchHeader& header, const SharedBytes& /*bytes*/) {
             next = std::max(next, header.end_offset());
             return true;
         });
-        if (next < end) return;
-        for (const auto& [key, last] : std::exchange(rivals, {})) {
-            if (is_later_sighting(as_bytes(key), counts, own_mesh, last.sighting, keys.at(key).sighting))
-                keys.at(key) = last;
+    }
+
+    void settle_rivals() {
+        const PartitionHistory counts = partition_counts_of(topic);
+        for (auto& [key, all] : std::exchange(rivals, {})) {
+            all.push_back(keys.at(key));
+            std::vector<KeySighting> sightings;
+            sightings.reserve(all.size());
+            for (const Last& each : all) sightings.push_back(each.sighting);
+            keys.at(key) = all.at(last_sighting(as_bytes(key), counts, own_mesh, sightings));
         }
     }
 
@@ -143,7 +147,9 @@ void KeyDigests::on_fetched(Now now, const Handle& scan, const ResponseBody& res
         scan->next = {};
         ++scan->partition.value;
     }
-    scan->partition.value < scan->topic.partitions.size() ? fetch(scan) : finish(*scan, {});
+    if (scan->partition.value < scan->topic.partitions.size()) return fetch(scan);
+    scan->settle_rivals();
+    finish(*scan, {});
 }
 
 void KeyDigests::finish(const Scan& scan, Status status) {

@@ -24,11 +24,6 @@ Status change_not_applied(const std::string& node, const std::string& topic) {
     return {ErrorCode::busy, node + " has yet to apply a change of topic '" + topic + "'"};
 }
 
-void keep_later_record(std::optional<KeyRecord>& last, const KeyRecord& record, const PartitionHistory& counts,
-                       std::uint64_t own_mesh) {
-    if (!last || is_later_record(counts, own_mesh, record, *last)) last = record;
-}
-
 }  // namespace
 
 GetKeyService::GetKeyService(const CoreContext& context, Responder& responder, const Cluster& cluster,
@@ -166,9 +161,14 @@ void GetKeyService::take(Gathering& gathering, const GetKeyResponse& part) {
         is_stray_key(gathering.key, gathering.counts, part.record->partition))
         strays_.on_stray(gathering.topic_id, part.record->partition, gathering.key);
     const std::uint64_t own_mesh = mesh_tag(options_.mesh_id);
-    keep_later_record(all.record, *part.record, gathering.counts, own_mesh);
-    if (gathering.counts.size() > 1)
-        keep_later_record(gathering.last_by_time, *part.record, {all.partitions}, own_mesh);
+    if (all.record)
+        keep_last_record(gathering.counts, own_mesh, *part.record, *all.record, gathering.rivals);
+    else
+        all.record = part.record;
+    std::optional<KeyRecord>& by_time = gathering.last_by_time;
+    if (gathering.counts.size() > 1 &&
+        (!by_time || is_later_record({all.partitions}, own_mesh, *part.record, *by_time)))
+        by_time = part.record;
 }
 
 void GetKeyService::finish(std::uint64_t number, Status status) {

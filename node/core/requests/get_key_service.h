@@ -43,6 +43,7 @@ class GetKeyService final : public PartListener, public Part {
         bool has_index = false;
         PartitionHistory counts;
         GetKeyResponse response{};
+        std::vector<KeyRecord> rivals{};          // of the response's record
         std::optional<KeyRecord> last_by_time{};  // the result if a leader reports stray keys
         Status incomplete{};                      // of a search that has ended early
         std::uint32_t asked = 0;                  // partitions, counted from the key's own

@@ -87,6 +87,22 @@ def is_later(key: bytes, one: Sighting, other: Sighting, past: Past) -> bool:
     return (one.timestamp_ms, greatest, one.partition) > (other.timestamp_ms, other_greatest, other.partition)
 
 
+def last_of(key: bytes, sightings: Sequence[Sighting], past: Past) -> Sighting:
+    """Three records can replace each other in a circle, so those that are proved earlier drop out first."""
+    key_hash, own_mesh = murmur2(key) & 0x7FFFFFFF, mesh_tag(past.mesh_id)
+    counts = {each: _counts_for(key_hash, each.partition, past.counts) for each in sightings}
+
+    def is_followed(one: Sighting) -> bool:
+        return any(
+            counts[other][0] > counts[one][1] > 0 and _have_same_source(one, other, own_mesh) for other in sightings
+        )
+
+    return max(
+        (each for each in sightings if not is_followed(each)),
+        key=lambda each: (each.timestamp_ms, counts[each][1], each.partition),
+    )
+
+
 def _have_same_source(one: Sighting, other: Sighting, own_mesh: int) -> bool:
     has_same_topic = one.topic == other.topic or one.topic is None or other.topic is None
     return (one.mesh or own_mesh) == (other.mesh or own_mesh) and has_same_topic

@@ -17,7 +17,7 @@ from .._wire.batches import Batch, decode_records
 from ..descriptions import TopicInfo
 from ..errors import DamagedError, OffsetOutOfRangeError, SedgeError, TransactionPendingError, UnknownTopicError
 from ..records import Gap, KeyListing, Record, TopicPartition
-from .key_order import Past, is_later, is_stray, partition_counts, sighting_of
+from .key_order import Past, is_later, is_stray, last_of, partition_counts, sighting_of
 
 LISTED_OFFSETS = 1_000_000
 """Of a topic that is not compacted, a listing reads so many of each partition's newest offsets."""
@@ -50,6 +50,7 @@ class _Reader:
     def __init__(self, router: Router, topic: TopicInfo, wanted: RecordFilter) -> None:
         self._router, self._topic, self._wanted = router, topic, wanted
         self._last: dict[bytes, Record] = {}  # with the tombstones, which hide the values in former partitions
+        self._rivals: dict[bytes, list[Record]] = {}  # the last records of a key's other partitions
         self._counts = partition_counts(topic)
         self._gaps: list[Gap] = []
         self._is_complete = True
@@ -133,19 +134,29 @@ class _Reader:
             return position
         for records in decode_records(batch, *partition, position.offset):
             for record in records:
-                if record.key is not None and self._replaces(record, self._last.get(record.key)):
-                    self._last[record.key] = record
+                if record.key is not None:
+                    self._last[record.key] = self._choose(record, self._last.get(record.key))
         return Position(batch.end_offset, batch.epoch)
 
-    def _replaces(self, record: Record, last: Record | None) -> bool:
-        if last is None or last.partition == record.partition:
-            return True
-        pair = record.key, sighting_of(record), sighting_of(last)
-        replaces = is_later(*pair, Past(self._counts, self._router.mesh_id))
-        if self._unexplained_key is None and (
-            is_stray(record, self._counts)
-            or is_stray(last, self._counts)
-            or replaces != is_later(*pair, Past(self._counts[-1:], self._router.mesh_id))
-        ):
+    def _choose(self, record: Record, last: Record | None) -> Record:
+        if last is None or (last.partition == record.partition and record.key not in self._rivals):
+            return record
+        past = Past(self._counts, self._router.mesh_id)
+        if self._unexplained_key is None and last.partition != record.partition and _is_unexplained(record, last, past):
             self._unexplained_key = record.key
-        return replaces
+        records = {each.partition: each for each in (*self._rivals.pop(record.key, ()), last, record)}
+        chosen: Record = records.pop(
+            last_of(record.key, [sighting_of(each) for each in records.values()], past).partition
+        )
+        # A writer with its own partitioner may have put the key into every partition.
+        if len(self._counts) > 1 and (
+            rivals := [each for each in records.values() if not is_stray(each, self._counts)]
+        ):
+            self._rivals[record.key] = rivals
+        return chosen
+
+
+def _is_unexplained(one: Record, other: Record, past: Past) -> bool:
+    pair = one.key, sighting_of(one), sighting_of(other)
+    by_time = is_later(*pair, Past(past.counts[-1:], past.mesh_id))
+    return is_stray(one, past.counts) or is_stray(other, past.counts) or is_later(*pair, past) != by_time
