@@ -110,7 +110,13 @@ void Flow::adopt(std::uint64_t now_ms, const std::vector<ListedTopic>& listed, s
         }
         partitions += added;
         if (added != 0) survey_.hurry();
-        topics_.try_emplace(info.name, route_, info, is_later_survey).first->second.on_listed(info);
+        std::uint32_t older = is_later_survey ? 0 : info.partitions;
+        // The source has a disk from before a growth, so the copy starts as in a new runner.
+        if (info.partitions < had) {
+            older = std::min(known->second.pair().older_partitions, info.partitions);
+            topics_.erase(known);
+        }
+        topics_.try_emplace(info.name, route_, info, older).first->second.on_listed(info);
     }
     std::vector<std::string> targets;
     targets.reserve(topics_.size());

@@ -1,6 +1,7 @@
 #include "node/gateway/link/topic_copy.h"
 
 #include <algorithm>
+#include <cassert>
 #include <string_view>
 
 #include "schema/keys/partition_counts.h"
@@ -19,14 +20,14 @@ bool repeats_template(const LinkRoute& route, const std::string& source) {
 
 }  // namespace
 
-TopicCopy::TopicCopy(const LinkRoute& route, const ListedTopic& source, bool is_new)
+TopicCopy::TopicCopy(const LinkRoute& route, const ListedTopic& source, std::uint32_t older_partitions)
     : route_(route),
       pair_(std::make_shared<TopicPair>(TopicPair{source.name, source.id, route.target_of(source.name)})),
       look_(route.source.channel),
       pairing_(route.receiver.channel),
       look_trouble_(route.tuning),
       pairing_trouble_(route.tuning) {
-    pair_->older_partitions = is_new ? 0 : source.partitions;
+    pair_->older_partitions = older_partitions;
     on_listed(source);
 }
 
@@ -38,7 +39,8 @@ void TopicCopy::on_unlisted(bool was_away) {
 
 void TopicCopy::on_listed(const ListedTopic& source) {
     is_unlisted_ = false;
-    pair_->source_partitions = std::max(pair_->source_partitions, source.partitions);
+    assert(source.partitions >= pair_->source_partitions);
+    pair_->source_partitions = source.partitions;
     for (std::size_t i = 0; i < std::min(partitions_.size(), source.leader_epochs.size()); ++i)
         partitions_[i]->on_leader_epoch(source.leader_epochs[i]);
 }

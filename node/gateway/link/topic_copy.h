@@ -25,15 +25,15 @@ class TopicCopy {
         std::uint64_t source_ms = 0, target_ms = 0;
     };
 
-    // `is_new`: the runner has listed the source's topics before, without this one.
-    TopicCopy(const LinkRoute& route, const ListedTopic& source, bool is_new);
+    // `older_partitions`: those that the topic had when the runner first listed the source's topics.
+    TopicCopy(const LinkRoute& route, const ListedTopic& source, std::uint32_t older_partitions);
 
     const TopicPair& pair() const { return *pair_; }
     const PartitionCopies& partitions() const { return partitions_; }
     // True once after an error that suggests that the source topic has changed.
     bool take_source_doubt() { return std::exchange(pair_->is_source_in_doubt, false); }
 
-    // `source` has this topic's id.
+    // `source` has this topic's id, and no fewer partitions.
     void on_listed(const ListedTopic& source);
     // The source has not listed it, so the copy asks why. `was_away`: the link has been disconnected since the listing
     // before.

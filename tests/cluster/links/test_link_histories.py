@@ -2,6 +2,8 @@
 
 import shutil
 
+import pytest
+
 from harness import Mesh, Sedge, wait_until
 from link_support import create_link, expect, numbered, values_of, wait_caught_up, wait_for_link, wait_stored, write
 
@@ -171,14 +173,16 @@ def test_a_link_starts_at_the_end_if_asked(new_node):
     assert b"--from" in refused.stderr
 
 
-def test_a_value_from_a_disk_before_a_growth_is_the_last(new_node, tmp_path):
+@pytest.mark.parametrize("is_pulled", [False, True], ids=["push", "pull"])
+def test_a_value_from_a_disk_before_a_growth_is_the_last(new_node, tmp_path, is_pulled):
     def put(value):
         Sedge(site).run("kv", "put", "t", "a", value)
         wait_until(lambda: Sedge(hub).run("kv", "get", "t", "a", ok=False).stdout.decode().strip() == value, value)
 
     hub, site = new_node(name="hub").start(), new_node(name="site").start()
     Sedge(site).run("topic", "create", "t", "-c", "cleanup=compact")
-    create_link(site, "up", hub, "--push", "t")
+    runner, far = (hub, site) if is_pulled else (site, hub)
+    create_link(runner, "copy", far, "--pull" if is_pulled else "--push", "t")
     put("first")
     site.stop()
     shutil.copytree(site.data, tmp_path / "older")
@@ -189,3 +193,4 @@ def test_a_value_from_a_disk_before_a_growth_is_the_last(new_node, tmp_path):
     shutil.copytree(tmp_path / "older", site.data)
     site.start()
     put("last")
+    wait_caught_up(runner, "copy")
