@@ -40,6 +40,8 @@ void MqttModel::on_packet(const std::shared_ptr<Client>& client, const wire::Pac
         send(*client, wire::Pubrel{pubrec->id});
         return on_packet(client, wire::Puback{pubrec->id});
     }
+    // A garbled PUBACK can read as a PUBREC.
+    if (const auto* pubrel = std::get_if<wire::Pubrel>(&packet)) return send(*client, wire::Pubcomp{pubrel->id});
     if (std::holds_alternative<wire::Pubcomp>(packet)) return time_.mark("messages of QoS 2");
     if (const auto* unsubscribe = std::get_if<wire::Unsubscribe>(&packet)) {
         for (const std::string_view each : unsubscribe->filters) filters_.erase(std::string(each));

@@ -204,7 +204,7 @@ void KafkaPush::send_round() {
     std::vector<PieceQueue::Piece> pieces;
     for (const KafkaParcel& parcel : round.parcels) {
         const std::string target = parcel.piece->target;
-        if (!parcel.piece->book.is_valid_at(books_.place_of(target)))
+        if (!parcel.piece->book.is_valid_at(books_.place_of(target)) || memory_.losses.is_doubted(parcel.piece->source))
             return end_session(replaced_target(target), target);
         pieces.push_back(lasts[parcel.piece->source] = parcel.piece);
         for (const TargetBatch& each : parcel.batches) {
@@ -266,6 +266,12 @@ void KafkaPush::on_refused(const KafkaProducer::Shipment& shipment, const Status
 
 void KafkaPush::commit_round() {
     assert(is_open_ && round_->steps == 0);
+    // A new cursor would pass for that of the lost records.
+    for (const KafkaParcel& each : round_->parcels) {
+        if (!memory_.losses.is_doubted(each.piece->source)) continue;
+        const std::string target = each.piece->target;
+        return end_session(replaced_target(target), target);
+    }
     if (!producer_->is_transactional()) return complete_round();
     for (const std::uint64_t source : round_->sources) memory_.settled.erase(source);
     producer_->commit(step(&KafkaPush::complete_round));
