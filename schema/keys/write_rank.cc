@@ -10,14 +10,11 @@
 #include "schema/util/utf8.h"
 
 namespace sedge {
-namespace {
 
 std::uint32_t content_checksum(const RecordView& record) {
     const std::uint32_t of_key = crc32c(record.key.value_or(ByteView()));
     return record.value ? crc32c(*record.value, of_key) : ~of_key;
 }
-
-}  // namespace
 
 std::uint64_t mesh_tag(std::string_view mesh_id) { return owner_hash(mesh_id); }
 

@@ -27,6 +27,8 @@ struct WriteRank {
 };
 
 std::uint64_t mesh_tag(std::string_view mesh_id);
+// Of the key and the value. It orders two writes of one rank, which a mesh can make before and after an older disk.
+std::uint32_t content_checksum(const RecordView& record);
 
 // The value of kRankHeader for a repeat of this record.
 std::string version_header_for(const WriteRank& rank, const RecordView& record);

@@ -41,10 +41,11 @@ void Winners::add(const WalkedRecord& next) {
                                                      (is_own ? next.offset : origin->offset).value});
     // A repeat of another mesh's write does not tell that write's epoch.
     const Epoch epoch = origin && mesh_tag(origin->mesh_id) == rank.mesh ? origin_epoch_ : Epoch{};
+    const std::uint32_t checksum = content_checksum(next.record);
     const std::optional<Offset> place = places_.find(*next.record.key);
     if (!place) {
         places_.put(*next.record.key, Offset{winners_.size()});
-        winners_.push_back({rank, next.offset, epoch, is_own});
+        winners_.push_back({rank, next.offset, checksum, epoch, is_own});
         // A mesh learns that it is in a ring from the next one's records, so each mesh must have one.
         if (is_relayed_ && !has_own_ && unsettled_.empty()) unsettled_.emplace(next.offset, rank);
         return;
@@ -55,16 +56,18 @@ void Winners::add(const WalkedRecord& next) {
     // A write that its mesh has lost may arrive late, and have a higher offset than the newer ones.
     const bool is_behind_winner = rank.offset > winner.rank.offset && (epoch == Epoch{} || epoch >= winner.epoch);
     const bool follows_winner = !stated && (is_own || (is_from_winners_mesh && is_behind_winner));
-    if (rank < winner.rank && !follows_winner) {
+    const bool is_lower = rank < winner.rank || (rank == winner.rank && checksum < winner.checksum);
+    if (is_lower && !follows_winner) {
         unsettled_.try_emplace(winner.offset, winner.rank);
         if (!stated && !is_from_winners_mesh) overridden_.push_back(next.offset);
         return;
     }
     unsettled_.erase(winner.offset);
-    const bool must_outrank = rank < winner.rank && winner.rank.version < WriteRank::kMaxVersion;
+    const bool must_outrank = is_lower && winner.rank.version < WriteRank::kMaxVersion;
     [[maybe_unused]] const WriteRank before = winner.rank;
     winner = {{must_outrank ? winner.rank.version + 1 : rank.version, rank.mesh, rank.offset},
               next.offset,
+              checksum,
               rank == winner.rank ? std::max(epoch, winner.epoch) : epoch,
               is_own};
     // A winner's rank never falls, so repeats cannot circle for ever.
@@ -73,7 +76,7 @@ void Winners::add(const WalkedRecord& next) {
 }
 
 std::size_t Winners::bytes() const {
-    constexpr std::size_t kWinnerBytes = 40, kUnsettledBytes = 80;  // constants, so that all machines account alike
+    constexpr std::size_t kWinnerBytes = 48, kUnsettledBytes = 80;  // constants, so that all machines account alike
     return places_.bytes() + winners_.size() * kWinnerBytes + unsettled_.size() * kUnsettledBytes;
 }
 

@@ -39,6 +39,7 @@ class Winners {
     struct Winner {
         WriteRank rank;
         Offset offset;
+        std::uint32_t checksum = 0;
         Epoch epoch;          // at its origin; 0: unknown
         bool is_own = false;  // its record was first stored in this mesh
     };
