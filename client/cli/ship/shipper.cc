@@ -34,6 +34,7 @@ Shipper::Shipper(const Context& context, const ShipArguments& arguments, StateFi
       destination_(destination),
       files_(track, unescaped_delimiter(arguments.delimiter), arguments.from == "end") {
     for (const Generation& each : track.generations) known_[each.number] = Offset{each.seen.offset()};
+    repeated_ = known_;  // the topic may have got an older disk since the last run
     saved_ms_ = monotonic_ms();
 }
 

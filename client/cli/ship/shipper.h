@@ -38,9 +38,9 @@ class Shipper {
     FollowedPath files_;
     Status look_failure_;
     OriginCursor cursor_;
-    // By generation: how far the files were known at the start or have been sent since; and that when the topic lost
-    // lines. Lines beyond that may differ from those which the topic had there, since the files may be older copies
-    // too.
+    // By generation: how far the files were known at the start or have been sent since; and that at the start, or when
+    // the topic lost lines. Lines beyond that may differ from those which the topic had there, since the files may be
+    // older copies too.
     std::map<std::uint32_t, Offset> known_, repeated_;
     std::uint64_t saved_ms_ = 0;
     std::uint64_t trust_cursor_until_ms_ = 0;

@@ -1,6 +1,7 @@
 """Links that copy only a part, and records that have several ways to a hub."""
 
 import json
+import shutil
 
 import pytest
 
@@ -266,22 +267,30 @@ def test_an_idle_push_refills_a_deleted_target(site, hub):
     expect(hub, "t", sent)
 
 
-def test_lines_that_are_shipped_again_after_a_restore_arrive_once(new_node, site, hub, tmp_path):
+@pytest.mark.parametrize("is_restored", [True, False], ids=["restore", "older disk"])
+def test_lines_that_are_shipped_again_arrive_once(new_node, site, hub, tmp_path, is_restored):
     def ship(node, end):
         with (tmp_path / "log").open("ab") as log:
             log.write(b"".join(line + b"\n" for line in numbered(end - 10, end)))
         Sedge(node).run("ship", "t", log.name, "--state", tmp_path / "state", "-e")
-        create_link(node, "up", hub, "--push", "t")
+        create_link(node, "up", hub, "--push", "t", "--replace")
         expect(hub, "t", numbered(0, end))
 
     Sedge(site).run("topic", "create", "t")
     ship(site, 10)
     Sedge(site).run("backup", tmp_path / "backup")
-    ship(site, 20)
+    site.stop()
+    shutil.copytree(site.data, tmp_path / "older")
+    ship(site.start(), 20)
     site.kill()
-    successor = new_node("successor").start()
-    Sedge(successor).run("restore", tmp_path / "backup")
-    ship(successor, 30)
+    if is_restored:
+        site = new_node("successor").start()
+        Sedge(site).run("restore", tmp_path / "backup")
+    else:
+        shutil.rmtree(site.data)
+        (tmp_path / "older").rename(site.data)
+        site.start()
+    ship(site, 30)
 
 
 def test_a_missing_value_is_copied_only_to_a_side_that_cannot_have_deleted_it(site, hub):
