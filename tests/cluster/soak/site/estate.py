@@ -9,6 +9,7 @@ from link_support import remote_options
 from mqtt_support import V311, Device
 
 from .cloud import Cloud
+from .log_shipper import LogShipper
 from .place import Place
 from .shared_keys import SharedKeys
 from .streams import KEYS, SENSORS, UPWARD, Stream, Writer, check_once, first_lacking
@@ -23,6 +24,7 @@ class Site:
         grants = [("manage", "topic", f"{self.name}.*"), ("read", "topic", "commands"), ("read", "topic", "settings")]
         self.keys = add_user(hub.nodes, self.name, grants)
         self.has_dropped = False
+        self.shipper = None  # until the estate is upgraded
         self.heard = []
         self.may_repeat = 0  # so many commands: the site has gone back to a time before them
         self.create_events()
@@ -38,7 +40,11 @@ class Site:
         """A restore needs its topics empty."""
         for writer in self.writers:
             writer.stop()
+        if self.shipper:
+            self.shipper.stop()
         yield
+        if self.shipper:
+            self.shipper.start()
         self.writers = [Writer(each.protocol, each.stream, each.nodes) for each in self.writers]
 
     def create_events(self):
@@ -48,7 +54,7 @@ class Site:
         remotes = ",".join(node.address for node in self.estate.hub.nodes)
         common = ["--remote", remotes, *remote_options(self.keys), "--no-wait", "--replace"]
         up = ["--push", "telemetry*", "--push", "events", "--as", self.name + ".{topic}", "--keep-until-sent"]
-        self.place.sedge.run("link", "create", "up", *common, *up)
+        self.place.sedge.run("link", "create", "up", *common, *up, "--push", "logs")
         self.place.sedge.run("link", "create", "down", *common, "--pull", "commands", "--pull", "settings")
         if self.estate.shared:
             self.estate.shared.link(self, common)
@@ -155,6 +161,7 @@ class Estate:
     def begin_to_share(self):
         self.shared, self.cloud = SharedKeys(self), Cloud(self)
         for site in self.sites:
+            site.shipper = LogShipper(site, self.made.folder)
             site.link()
         self.shared.write()
 
@@ -178,6 +185,7 @@ class Estate:
             site.check_settings()
             if self.cloud:
                 self.cloud.check_pulls(site)
+                site.shipper.check(self.hub, self.patience_s)
             if site.panel:
                 site.panel.check(self.draw.choice(site.place.nodes), self.patience_s)
         if self.shared:
@@ -194,7 +202,7 @@ class Estate:
             settle(trouble, self.patience_s)
 
     def stop(self):
-        writers = [writer for site in self.sites for writer in site.writers]
+        writers = [writer for site in self.sites for writer in (*site.writers, site.shipper) if writer]
         for writer in writers:
             writer.stopping.set()
         for writer in writers:
