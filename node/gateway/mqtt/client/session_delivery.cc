@@ -20,7 +20,8 @@ SessionDelivery::SessionDelivery(SessionCore& core, DeliveryState stored)
     : core_(core),
       window_(core, std::move(stored.in_flight), stored.last_id),
       subscriptions_(core, *this, *this, std::move(stored.subscriptions), std::move(stored.cursors)),
-      begun_ms_(core.context().now_ms()) {
+      begun_ms_(core.context().now_ms()),
+      begun_at_(core.services.table.tail().position()) {
     is_cut_open_ = subscriptions_.has_scans();
 }
 
@@ -59,9 +60,10 @@ void SessionDelivery::send_records() {
 
 // --- From the feeds and the shares ---
 
-// Its session was claimed after the message was relayed, so it may have got that in an earlier connection.
+// Its session was claimed after the message was relayed, so it may have got that in an earlier connection. The ballot
+// does not tell that, since a node may claim while it is behind with the log.
 bool SessionDelivery::may_have_got(const MqttMessage& message) const {
-    return message.relayed_at && core_.is_persistent() && core_.lease->ballot().position >= *message.relayed_at;
+    return message.relayed_at && core_.is_persistent() && begun_at_ > *message.relayed_at;
 }
 
 // QoS 0 is not kept for a client that is away. That also keeps a successor with older cursors from repeating it.

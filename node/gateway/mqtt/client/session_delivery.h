@@ -56,6 +56,7 @@ class SessionDelivery final : private FeedTarget, private ShareMember {
     SubscriptionSet subscriptions_;
     std::unique_ptr<EarlyLanes> early_;  // from the first offer_queued()
     const std::uint64_t begun_ms_;
+    const std::uint64_t begun_at_;  // in the sessions' log, behind the claim
     std::uint64_t stored_progress_ = 0;
     std::uint64_t next_checkpoint_ms_ = 0;
     std::uint64_t checked_routes_ = 0;  // their version
