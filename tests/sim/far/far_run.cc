@@ -213,8 +213,12 @@ void FarRun::settle() {
     // The first look may meet a status from before the last write.
     for (int look = 0; look < 2; ++look) {
         world_.pass(2 * kFarLookUs);
-        if (!world_.until([&] { return (why = unfinished()).empty(); }, kFarDoneWithinUs, kFarLookUs))
-            violated("long after the last fault, " + why);
+        const auto is_finished = [&] {
+            const std::string before = std::exchange(why, unfinished());
+            if (!why.empty() && why != before) time_.note(why);
+            return why.empty();
+        };
+        if (!world_.until(is_finished, kFarDoneWithinUs, kFarLookUs)) violated("long after the last fault, " + why);
     }
 }
 

@@ -39,6 +39,10 @@ constexpr auto kSpokenApis = std::to_array<SpokenApi>({{ApiKey::produce, 3, 9},
 
 const kafka::KafkaApi& api_for(ApiKey key) { return *kafka::find_api(static_cast<std::int64_t>(key)); }
 
+std::uint64_t longest_transfer_ms(std::size_t bytes) {
+    return bytes * std::uint64_t{1'000} / kSlowestRequestBytesPerSecond;
+}
+
 std::string kafka_user_of(const RemoteOptions& options) {
     return options.user.empty() ? std::string(remote_profile(options.profile).user) : options.user;
 }
@@ -129,6 +133,8 @@ void BrokerConnection::take_responses(Moment& moment) {
         const auto fields =
             kafka::read_response(frame, oldest.correlation_id, api.response, api.encoding(oldest.version));
         if (!fields) return fail("not_kafka", "sends a malformed response to " + std::string(api.name));
+        if (quiet_since_ms_ && longest_transfer_ms(oldest.bytes) >= access_.hidden_transfer_ms)
+            access_.hidden_transfer_ms = std::min(access_.hidden_transfer_ms, 2 * (moment.now_ms() - *quiet_since_ms_));
         const auto on_response = std::move(pending_.front().call.on_response);
         pending_.pop_front();
         has_served_ = is_ready_;
@@ -150,11 +156,12 @@ void BrokerConnection::watch_silence(Moment& moment) {
     const std::uint64_t moved = stream_->bytes_moved();
     if (std::exchange(bytes_moved_, moved) != moved || !quiet_since_ms_) quiet_since_ms_ = moment.now_ms();
     const Pending& oldest = pending_.front();
-    // A proxy may take a large request at once, and pass it on slowly.
-    const std::uint64_t limit_ms = 2 * access_.context.tuning.silence_ms + oldest.call.wait_ms +
-                                   oldest.bytes * 1'000 / kSlowestRequestBytesPerSecond;
-    if (moment.has_reached(std::max(quiet_since_ms_.value_or(0), throttled_until_ms_) + limit_ms))
-        fail("unreachable", "does not respond; the line or the broker is down");
+    const std::uint64_t transfer_ms = longest_transfer_ms(oldest.bytes);
+    const std::uint64_t limit_ms =
+        2 * access_.context.tuning.silence_ms + oldest.call.wait_ms + std::min(transfer_ms, access_.hidden_transfer_ms);
+    if (!moment.has_reached(std::max(quiet_since_ms_.value_or(0), throttled_until_ms_) + limit_ms)) return;
+    access_.hidden_transfer_ms = std::max(access_.hidden_transfer_ms, std::min(2 * limit_ms, transfer_ms));
+    fail("unreachable", "does not respond; the line or the broker is down");
 }
 
 void BrokerConnection::on_end(const StreamEnd& end) {

@@ -40,6 +40,9 @@ struct BrokerAccess {
     FarWorld& world;
     std::string mechanism{};               // of the last login that has succeeded
     std::uint64_t throttled_until_ms = 0;  // the latest of any connection
+    // A proxy may take a large request at once, and pass it on slowly. Such a request may stay quiet for so much
+    // longer.
+    std::uint64_t hidden_transfer_ms = 0;
 };
 
 class BrokerConnection {
