@@ -37,8 +37,14 @@ KeySettler::KeySettler(const CoreContext& context, DiskReads& disk, LogAppender&
 
 void KeySettler::on_topic_created(Now /*now*/, Topic& topic) { must_list_ |= topic.description.config.converges(); }
 
+// Compaction has gone by the order of arrival so far, and may have dropped a write that wins in the other meshes. Those
+// repeat it when they get the repeat of a copy that loses.
 void KeySettler::on_topic_altered(Now /*now*/, Topic& topic, const TopicDescription& next) {
     must_list_ |= topic.description.config.converges() || next.config.converges();
+    if (topic.description.config.converges() || !next.config.converges()) return;
+    for (const auto& partition : topic.partitions) {
+        if (partition->compacted != nullptr) logs_[partition->id].copies_to = partition->stable_end();
+    }
 }
 
 void KeySettler::on_topic_deleted(Topic& topic) {
@@ -81,6 +87,10 @@ void KeySettler::look_at(Now now, Topic& topic, Partition& partition, Log& log) 
         return;
     }
     Winners& winners = *(*index)->winners();
+    if (log.copies_to != Offset{} && (*index)->end() >= log.copies_to) {
+        log.copies_to = {};
+        winners.unsettle_copies();
+    }
     for (const Offset offset : winners.take_overridden()) {
         if (offset >= log.counted_to && is_led_here(partition)) ++tallies_[topic.description.name].overridden;
     }

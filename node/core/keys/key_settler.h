@@ -36,6 +36,7 @@ class KeySettler final : public Part, public TopicListener, private ReadOwner {
         Offset repeated_to{};
         Epoch epoch{};
         Offset counted_to{};  // overridden writes below it are counted, here or before the last start
+        Offset copies_to{};   // once the index is here, the winners from other meshes are repeated
     };
     struct Tally {
         std::uint64_t overridden = 0, repeats = 0;

@@ -25,7 +25,10 @@ void Winners::on_batch(const BatchHeader& header, ByteView batch) {
     // Under its former id, the mesh may have taken the writes of a clone for its own.
     std::set<std::uint64_t>& meshes = meshes_[source_tag(step.topic_id, step.partition)];
     const bool has_new_identity = meshes.insert(mesh_tag(step.mesh_id)).second && meshes.size() > 1;
-    if (!goes_back && !has_new_cursor && !has_new_identity) return;
+    if (goes_back || has_new_cursor || has_new_identity) unsettle_copies();
+}
+
+void Winners::unsettle_copies() {
     for (const Winner& each : winners_) {
         if (!each.is_own) unsettled_.try_emplace(each.offset, each.rank);
     }

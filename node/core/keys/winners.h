@@ -29,6 +29,8 @@ class Winners {
     void add(const WalkedRecord& next);
     // The rank that a repeat must state, by the offset of the winner's record.
     const std::map<Offset, WriteRank>& unsettled() const { return unsettled_; }
+    // Every winner from another mesh needs a repeat.
+    void unsettle_copies();
     // This winner's record is gone, or cannot be repeated.
     void give_up(Offset winner) { unsettled_.erase(winner); }
     // The offsets of the writes that have arrived and lost since the last call.
