@@ -63,9 +63,7 @@ Status far_status(KafkaError error, const std::string& subject) {
         case transactional_id_authorization_failed:
             return {ErrorCode::not_authorized, "the link's user needs Write on the " + subject};
         case invalid_producer_epoch:
-        case producer_fenced:
-            return {ErrorCode::busy,
-                    "a transaction has timed out, or another runner has taken the " + subject + " over"};
+        case producer_fenced: return {ErrorCode::busy, std::string(kFencedCause) + subject + " over"};
         case not_enough_replicas:
         case not_enough_replicas_after_append:
             return {ErrorCode::not_enough_replicas, "the " + subject + " has too few replicas in sync"};

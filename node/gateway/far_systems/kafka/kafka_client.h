@@ -39,6 +39,8 @@ struct Coordinator {
     auto operator<=>(const Coordinator&) const = default;  // NOLINT(modernize-use-nullptr): clang-tidy 14 errs
 };
 
+inline constexpr std::string_view kFencedCause = "a transaction has timed out, or another runner has taken the ";
+
 // The native error that tells the engine and the operator about this one. `subject` is such as "topic 't'".
 Status far_status(KafkaError error, const std::string& subject);
 inline std::string topic_subject(std::string_view name) { return "topic '" + std::string(name) + "'"; }

@@ -33,8 +33,8 @@ void KafkaPush::on_describe(std::uint64_t correlation_id, std::string_view targe
     });
 }
 
-void KafkaPush::poll() {
-    if (!producer_ && (must_abort_ || !questions_.empty())) open_session();
+void KafkaPush::poll(Moment& moment) {
+    if (!producer_ && (must_abort_ || !questions_.empty()) && moment.has_reached(memory_.sign_on_ms)) open_session();
     if (is_open_) answer_questions();
     if (is_open_ && !round_ && !waiting_.empty()) begin_round();
     queue_.poll();
@@ -104,6 +104,12 @@ void KafkaPush::answer(const BooksQuestion& question, const std::vector<CursorBo
 }
 
 void KafkaPush::end_session(const Status& error, const std::string& culprit) {
+    if (error.message.starts_with(kFencedCause)) {
+        const LinkTuning& tuning = context_.tuning;
+        memory_.fenced_pause_ms =
+            std::min(std::max(2 * memory_.fenced_pause_ms, tuning.survey_ms), tuning.silence_ms / 2);
+        memory_.sign_on_ms = client_.now_ms() + memory_.fenced_pause_ms;
+    }
     if (round_ && client_.now_ms() >= round_->begun_ms + session_timeout_ms_)
         memory_.timeout_factor =
             std::min(2 * memory_.timeout_factor * (client_.now_ms() - round_->begun_ms) / session_timeout_ms_,
@@ -279,6 +285,7 @@ void KafkaPush::commit_round() {
 
 void KafkaPush::complete_round() {
     if (client_.now_ms() < round_->begun_ms + context_.tuning.silence_ms) memory_.timeout_factor = 1;
+    memory_.fenced_pause_ms = 0;
     for (const KafkaParcel& each : round_->parcels) queue_.complete(each.piece);
     memory_.settled.insert(round_->sources.begin(), round_->sources.end());
     round_.reset();

@@ -27,6 +27,8 @@ struct KafkaPushMemory : PushMemory {
     std::optional<bool> has_transactions;
     std::map<std::string, std::size_t> max_plain_bytes;  // by target, once it has refused a larger batch
     std::uint64_t timeout_factor = 1;                    // rises while transactions take too long for the line
+    // A runner that was fenced signs on again only after a pause, or two clones would fence each other for ever.
+    std::uint64_t fenced_pause_ms = 0, sign_on_ms = 0;
     // Sources whose last commit this runner knows; and those whose last commit neither it nor Kafka knows.
     std::set<std::uint64_t> settled, in_doubt;
     bool may_have_doubled = false;  // a source in doubt has been sent on
@@ -47,7 +49,7 @@ class KafkaPush {
         questions_.push_back({correlation_id, std::string(request.topic), request.partition, request.sources});
     }
     void on_produce(std::uint64_t correlation_id, const ProduceRequest& request, Buffer batch);
-    void poll();
+    void poll(Moment& moment);
 
   private:
     struct Round {

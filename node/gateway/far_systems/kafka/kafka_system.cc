@@ -34,7 +34,7 @@ class KafkaSystem::Socket final : public Translator {
     void advance(Moment& moment) override {
         client_.poll(moment);
         if (client_.failure()) return;
-        push_.poll();
+        push_.poll(moment);
         fetches_.poll(moment);
     }
 
