@@ -1,7 +1,10 @@
 #include "node/gateway/session/consumer_session.h"
 
 #include <algorithm>
+#include <cassert>
 #include <utility>
+
+#include "schema/batch/batch_assembly.h"
 
 namespace sedge::gateway {
 namespace {
@@ -29,6 +32,7 @@ void ConsumerSession::on_layout(const TopicLayout& layout) {
     if (layout.id == layout_.id && layout.partitions == layout_.partitions) return;
     if (layout.id != layout_.id) {
         partitions_.clear();
+        ++last_generation_;
         older_partitions_ = lookup_.was_missing() || layout_.partitions != 0 ? 0 : layout.partitions;
     }
     layout_ = layout;
@@ -48,11 +52,13 @@ void ConsumerSession::assign(PartitionIndex index, std::optional<ReadPosition> p
 
 void ConsumerSession::pause(PartitionIndex index) {
     if (const auto found = partitions_.find(index); found != partitions_.end()) found->second.fetcher.reset();
+    ++last_generation_;
     next_fetch_ms_ = 0;
 }
 
 void ConsumerSession::unassign(PartitionIndex index) {
     partitions_.erase(index);
+    ++last_generation_;
     next_fetch_ms_ = 0;
     if (!partitions_.empty()) return;
     while (!buffered_.empty()) pop_front();
@@ -176,6 +182,30 @@ bool ConsumerSession::read_from_front(Partition& partition) {
         ++passed_holes_;
     }
     return false;
+}
+
+std::optional<RecordOrigin> ConsumerSession::origin() const {
+    const FetchedBatch& batch = buffered_.front().batch;
+    const auto origins = read_origins(batch.header, batch.bytes.view());
+    return origins ? std::optional(origins->at(current_.ticket.offset)) : std::nullopt;
+}
+
+bool ConsumerSession::has_reached_ends() {
+    bool has_all = !partitions_.empty();
+    for (auto& [index, partition] : partitions_) {
+        if (partition.fetcher && partition.fetcher->is_caught_up()) partition.has_reached_end = true;
+        has_all = has_all && partition.has_reached_end;
+    }
+    return has_all;
+}
+
+void ConsumerSession::give_back_from(const RecordTicket& ticket) {
+    assert(awaits_acknowledgement(ticket));
+    Partition& partition = partitions_.at(ticket.partition);
+    assert(!partition.fetcher);
+    const auto first = partition.unacknowledged.find(ticket.offset);
+    partition.handed_out = ReadPosition{ticket.offset, first->second};
+    partition.unacknowledged.erase(first, partition.unacknowledged.end());
 }
 
 void ConsumerSession::pop_front() {

@@ -17,6 +17,7 @@
 #include "node/gateway/session/partition_fetcher.h"
 #include "node/gateway/session/topic_lookup.h"
 #include "schema/record_batch.h"
+#include "schema/record_origin.h"
 
 namespace sedge::gateway {
 
@@ -67,6 +68,12 @@ class ConsumerSession final : private PartitionFetcher::Owner {
 
     // nullptr if no record is buffered. The record is valid until the next call of any non-const method.
     const ConsumedRecord* next();
+    // Of the record that next() has just returned, if it is a copy.
+    std::optional<RecordOrigin> origin() const;
+    // Whether each partition has been fetched to its end at the time of some call.
+    bool has_reached_ends();
+    // As if this record and the later ones of its paused partition had not been handed out. None may be acknowledged.
+    void give_back_from(const RecordTicket& ticket);
     // In any order. Every record that was handed out needs it, because the session keeps its ticket until then.
     void acknowledge(const RecordTicket& ticket);
     // False if the record was acknowledged, or its partition has been unassigned or rewound since.
@@ -80,6 +87,8 @@ class ConsumerSession final : private PartitionFetcher::Owner {
 
     // Changes when a partition's position is set, is rewound, or passes offsets that hold no record.
     std::uint64_t generation() const { return last_generation_ + passed_holes_; }
+    // Changes when a partition's position is set or rewound, or the partition is paused or unassigned.
+    std::uint64_t assignment_version() const { return last_generation_; }
     const Counters& counters() const { return counters_; }
     // The oldest request that is failing.
     std::optional<Stall> stall() const;
@@ -90,6 +99,7 @@ class ConsumerSession final : private PartitionFetcher::Owner {
         std::uint64_t generation = 0;
         std::optional<ReadPosition> handed_out;
         std::map<Offset, Epoch> unacknowledged;  // with the epoch of the preceding record
+        bool has_reached_end = false;
     };
     struct BufferedBatch {
         RecordTicket first;  // the records before it are skipped

@@ -24,7 +24,10 @@ void GroupMembership::leave() {
     assignment_.reset();
 }
 
-void GroupMembership::confirm() { assignment_.reset(); }
+void GroupMembership::confirm() {
+    assignment_.reset();
+    call_.cancel();
+}
 
 void GroupMembership::repeat_assignment() {
     if (is_leaving_) return;
@@ -33,24 +36,45 @@ void GroupMembership::repeat_assignment() {
     call_.cancel();
 }
 
-std::uint64_t GroupMembership::poll(std::uint64_t now_ms) {
-    if (call_.is_pending() || assignment_ || (!is_wanted_ && !is_leaving_)) return kNeverMs;
-    if (now_ms < retry_.due_ms()) return retry_.due_ms();
+GroupHeartbeatRequest GroupMembership::heartbeat(std::uint64_t epoch) const {
     GroupHeartbeatRequest request;
     request.group = options_.group;
     request.member = options_.member;
     request.leave = is_leaving_;
+    if (is_leaving_) return request;
+    request.epoch = epoch;
+    request.topics = std::vector<std::string_view>{options_.topic};
+    request.session_ms = kMemberSessionMs;
+    request.filter = options_.filter;
+    return request;
+}
+
+std::uint64_t GroupMembership::poll(std::uint64_t now_ms) {
+    if (call_.is_pending() || (!is_wanted_ && !is_leaving_)) return kNeverMs;
+    if (assignment_) return renew(now_ms);
+    if (now_ms < retry_.due_ms()) return retry_.due_ms();
+    GroupHeartbeatRequest request = heartbeat(epoch_);
     if (is_leaving_) {
         call_.start(request, [this](const Reply& reply) { on_left(reply); });
         return kNeverMs;
     }
-    request.epoch = epoch_;
-    request.topics = std::vector<std::string_view>{options_.topic};
-    request.session_ms = kMemberSessionMs;
-    request.filter = options_.filter;
     request.max_wait_ms = must_report_ || !is_valid(now_ms + kHeartbeatWaitMs) ? 0 : kHeartbeatWaitMs;
     may_be_member_ = true;
+    confirmed_epoch_ = epoch_;
+    renew_ms_ = now_ms + kHeartbeatWaitMs;
     call_.start(request, [this, now_ms](const Reply& reply) { on_heartbeat(reply, now_ms); });
+    return kNeverMs;
+}
+
+// With its former epoch the member keeps the partitions that it is giving up. The heartbeat after confirm() learns of
+// any further change.
+std::uint64_t GroupMembership::renew(std::uint64_t now_ms) {
+    if (epoch_ == 0 || confirmed_epoch_ == 0) return kNeverMs;
+    if (now_ms < renew_ms_) return renew_ms_;
+    renew_ms_ = now_ms + kHeartbeatWaitMs;
+    call_.start(heartbeat(confirmed_epoch_), [this, now_ms](const Reply& reply) {
+        if (reply.error() == nullptr) valid_until_ms_ = now_ms + kAssignmentValidMs;
+    });
     return kNeverMs;
 }
 

@@ -35,7 +35,7 @@ class GroupMembership {
     bool has_left() const { return !is_wanted_ && !may_be_member_; }
 
     // The member's partitions, from a response that has not been confirmed; nullptr if there is none. The list is
-    // empty if the member was removed. Heartbeats pause until confirm().
+    // empty if the member was removed. Until confirm(), heartbeats only keep the member's session alive.
     const std::vector<OwnedPartition>* new_assignment() const { return assignment_ ? &*assignment_ : nullptr; }
     // The caller has stopped reading every partition that new_assignment() does not list.
     void confirm();
@@ -53,6 +53,8 @@ class GroupMembership {
     const std::optional<Stall>& stall() const { return retry_.stall(); }
 
   private:
+    GroupHeartbeatRequest heartbeat(std::uint64_t epoch) const;
+    std::uint64_t renew(std::uint64_t now_ms);
     void on_heartbeat(const Reply& reply, std::uint64_t sent_ms);
     void on_left(const Reply& reply);
 
@@ -64,6 +66,8 @@ class GroupMembership {
     bool may_be_member_ = false;
     bool must_report_ = false;  // the next response, even if its epoch is the same
     std::uint64_t epoch_ = 0;
+    std::uint64_t confirmed_epoch_ = 0;  // as the last heartbeat has named it
+    std::uint64_t renew_ms_ = 0;
     std::uint64_t valid_until_ms_ = 0;
     std::optional<std::vector<OwnedPartition>> assignment_;
 };

@@ -79,6 +79,14 @@ void GroupSession::begin_handover(std::uint64_t now_ms, bool is_leave) {
     handover_ = Handover{std::move(lost), now_ms + kHandoverMs, is_leave};
 }
 
+bool GroupSession::is_handing_over(PartitionIndex partition) const {
+    return handover_ && std::ranges::binary_search(handover_->partitions, partition);
+}
+
+void GroupSession::prolong_handover(std::uint64_t now_ms) {
+    if (handover_) handover_->deadline_ms = now_ms + kHandoverMs;
+}
+
 bool GroupSession::is_handover_done(std::uint64_t now_ms) const {
     if (now_ms >= handover_->deadline_ms || membership_.epoch() == 0) return true;
     return std::ranges::all_of(handover_->partitions, [this](PartitionIndex each) {

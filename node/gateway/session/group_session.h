@@ -2,7 +2,8 @@
 //
 // Invariants:
 //  - Only acknowledged positions are committed.
-//  - Before the session gives up a partition, it waits a moment for the acknowledgements and commits them.
+//  - Before the session gives up a partition, it waits for the acknowledgements and commits them: a moment, or for
+//    as long as its owner prolongs that.
 //  - A new group commits its start positions at once, so that it misses no record while it is inactive.
 #pragma once
 
@@ -27,10 +28,16 @@ class GroupSession {
     void stop() { is_stopping_ = true; }
     bool has_stopped() const { return is_stopping_ && membership_.has_left(); }
 
+    // False while another member may own the partitions.
+    bool may_read(std::uint64_t now_ms) const { return membership_.is_valid(now_ms); }
+    bool is_handing_over() const { return handover_.has_value(); }
+    bool is_handing_over(PartitionIndex partition) const;
+    void prolong_handover(std::uint64_t now_ms);
+
     // See ConsumerSession.
-    const ConsumedRecord* next(std::uint64_t now_ms) {
-        return membership_.is_valid(now_ms) ? consumer_.next() : nullptr;
-    }
+    const ConsumedRecord* next(std::uint64_t now_ms) { return may_read(now_ms) ? consumer_.next() : nullptr; }
+    std::uint64_t assignment_version() const { return consumer_.assignment_version(); }
+    void give_back_from(const RecordTicket& ticket) { consumer_.give_back_from(ticket); }
     void acknowledge(const RecordTicket& ticket);
     bool awaits_acknowledgement(const RecordTicket& ticket) const { return consumer_.awaits_acknowledgement(ticket); }
     // Call it after the methods above and after responses; returns when to call it at the latest.
@@ -43,7 +50,7 @@ class GroupSession {
   private:
     // Partitions that the session is giving up.
     struct Handover {
-        std::vector<PartitionIndex> partitions;
+        std::vector<PartitionIndex> partitions;  // in ascending order
         std::uint64_t deadline_ms = 0;
         bool is_leave = false;
     };

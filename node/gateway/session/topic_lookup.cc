@@ -45,7 +45,14 @@ void TopicLookup::on_reply(const Reply& reply) {
             reply.now_ms, "topic '" + topic_ + "' does not exist; create it with `sedge topic create " + topic_ + "`");
     }
     const TopicInfo& topic = std::get<TopicResponse>(reply.body).topic;
-    const TopicLayout layout{topic.id, static_cast<std::uint32_t>(topic.partitions.size()), max_batch_bytes_of(topic)};
+    const auto partitions = static_cast<std::uint32_t>(topic.partitions.size());
+    const std::string_view grown_from = listed_setting(topic, kGrownFrom);
+    const TopicLayout layout{topic.id,
+                             partitions,
+                             max_batch_bytes_of(topic),
+                             listed_setting(topic, "stamp_writer") == "true",
+                             !grown_from.empty() && grown_from != kNeverGrown,
+                             partition_counts_of(grown_from, partitions)};
     retry_.on_success();
     is_wanted_ = false;
     partitions_ = layout.partitions;

@@ -9,6 +9,7 @@
 
 #include "node/gateway/session/request_channel.h"
 #include "node/gateway/session/retry.h"
+#include "schema/keys/partition_counts.h"
 
 namespace sedge::gateway {
 
@@ -16,6 +17,8 @@ struct TopicLayout {
     TopicId id;
     std::uint32_t partitions = 0;
     std::size_t max_batch_bytes = limits::kDefaultBatchBytes;
+    bool stamps_writer = false, has_grown = false;
+    PartitionHistory partition_counts{};
 };
 
 class TopicLookup {
