@@ -12,7 +12,9 @@ bool may_name_other_writers(std::string_view writer) { return writer == kAdminNa
 
 void stamp_writer(std::vector<RecordHeader>& headers, std::string_view writer) {
     const auto names_writer = [](const RecordHeader& each) { return each.name == kWriterHeader; };
-    if (may_name_other_writers(writer) && std::ranges::any_of(headers, names_writer)) return;
+    // The node writes for the peers of plain sockets.
+    if ((may_name_other_writers(writer) || writer == kNodePrincipalName) && std::ranges::any_of(headers, names_writer))
+        return;
     std::erase_if(headers, names_writer);
     headers.push_back({kWriterHeader, as_bytes(writer)});
 }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "schema/topics/partitioner.h"
+#include "schema/topics/topic_settings.h"
 
 namespace sedge::gateway {
 namespace {
@@ -16,9 +17,10 @@ constexpr std::uint64_t kLayoutMaxAgeMs = 30'000;
 
 }  // namespace
 
-ProducerSession::ProducerSession(RequestChannel& channel, Options options)
+ProducerSession::ProducerSession(RequestChannel& channel, Options options, OnOutcome on_outcome)
     : channel_(channel),
       options_(std::move(options)),
+      on_outcome_(std::move(on_outcome)),
       lookup_(channel, options_.topic,
               [this](std::uint64_t now_ms, const TopicLayout& layout) { on_layout(now_ms, layout); }),
       keyless_partition_(static_cast<std::size_t>(options_.producer_id.value)) {}
@@ -26,20 +28,34 @@ ProducerSession::ProducerSession(RequestChannel& channel, Options options)
 // --- Queueing ---
 
 // Only the node can apply the topic's own limit, which may have changed since the last lookup.
-void ProducerSession::add(const RecordView& record) {
+void ProducerSession::add(RecordView& record, std::string_view writer, std::uint64_t tag) {
     assert(has_capacity());
-    if (kBatchHeaderBytes + BatchQueue::packed_bytes(record) > limits::kMaxBatchBytes) {
-        return count_oversized("no topic takes batches of more than " + std::to_string(limits::kMaxBatchBytes) +
-                               " bytes, header included");
+    if (layout_.stamps_writer) {
+        std::erase_if(record.headers, [](const RecordHeader& each) { return each.name == kWriterHeader; });
+        if (!writer.empty()) record.headers.push_back({kWriterHeader, as_bytes(writer)});
+    }
+    if (kBatchHeaderBytes + BatchQueue::packed_bytes(record) > limits::kMaxBatchBytes ||
+        record.headers.size() >= limits::kMaxVersion2Headers) {
+        count_oversized("no topic takes batches of more than " + std::to_string(limits::kMaxBatchBytes) +
+                        " bytes, header included, or records of " + std::to_string(limits::kMaxVersion2Headers) +
+                        " headers");
+        if (tag != 0) on_outcome_(tag, {ErrorCode::record_too_large, counters_.last_oversize_cause});
+        return;
     }
     ++counters_.queued_records;
-    enqueue(record);
+    enqueue(record, tag);
 }
 
-void ProducerSession::enqueue(const RecordView& record) {
+void ProducerSession::check_settings() {
+    has_settings_ = false;
+    lookup_.refresh();
+}
+
+void ProducerSession::enqueue(const RecordView& record, std::uint64_t tag) {
     const std::size_t index = record.key ? partition_of_key(*record.key, layout_.partitions).value : keyless_partition_;
     BatchQueue& queue = partitions_[index].queue();
     if (queue.empty()) next_send_ms_ = 0;
+    if (tag != 0) partitions_[index].tags.push_back({tag, record.key.has_value()});
     queued_bytes_ -= queue.size_bytes();
     const bool has_filled_batch = queue.add(record, std::min(layout_.max_batch_bytes, kLargestProducedBatchBytes));
     queued_bytes_ += queue.size_bytes();
@@ -66,12 +82,17 @@ void ProducerSession::on_layout(std::uint64_t now_ms, const TopicLayout& layout)
     }
     layout_ = layout;
     layout_ms_ = now_ms;
+    has_settings_ = true;
     ++last_epoch_;
     for (auto index = static_cast<std::uint32_t>(partitions_.size()); index < layout.partitions; ++index) {
         partitions_.emplace_back(channel_, PartitionIndex{index}, options_.producer_id, last_epoch_);
     }
     keyless_partition_ %= partitions_.size();
-    for (Partition& each : of_deleted_topic) each.queue().drain([this](const RecordView& record) { enqueue(record); });
+    for (Partition& each : of_deleted_topic) {
+        std::size_t index = 0;
+        each.queue().drain(
+            [&](const RecordView& record) { enqueue(record, each.tags.empty() ? 0 : each.tags.at(index++).tag); });
+    }
     next_send_ms_ = send_due_batches(now_ms, true);
 }
 
@@ -111,13 +132,14 @@ std::uint64_t ProducerSession::send_due_batches(std::uint64_t now_ms, bool is_to
 void ProducerSession::send(std::uint64_t now_ms, Partition& partition) {
     partition.sent_ms = now_ms;
     partition.send(options_.topic, layout_.max_batch_bytes,
-                   [this](const WriteOutcome& outcome) { on_outcome(outcome); });
+                   [this, &partition](const WriteOutcome& outcome) { on_outcome(partition, outcome); });
     if (partition.partition().value == keyless_partition_) advance_keyless_partition();
     if (now_ms >= layout_ms_ + kLayoutMaxAgeMs) lookup_.refresh();
     lookup_.watch_growth(now_ms);  // needs no timer: new partitions matter only while records flow
 }
 
-void ProducerSession::on_outcome(const WriteOutcome& outcome) {
+void ProducerSession::on_outcome(Partition& partition, const WriteOutcome& outcome) {
+    if (!partition.tags.empty()) report(partition, outcome);
     next_send_ms_ = 0;
     queued_bytes_ = 0;
     for (const Partition& each : partitions_) queued_bytes_ += each.queue().size_bytes();
@@ -131,6 +153,18 @@ void ProducerSession::on_outcome(const WriteOutcome& outcome) {
         case ErrorCode::unknown_topic:
         case ErrorCode::unknown_partition: lookup_.refresh(); break;
         default: break;
+    }
+}
+
+void ProducerSession::report(Partition& partition, const WriteOutcome& outcome) {
+    auto next = partition.tags.begin();
+    for (std::uint32_t left = outcome.records; left > 0; --left) {
+        if (outcome.status.code == ErrorCode::invalid_record)
+            next = std::ranges::find(next, partition.tags.end(), false, &Tagged::has_key);
+        assert(next != partition.tags.end());
+        const std::uint64_t tag = next->tag;
+        next = partition.tags.erase(next);
+        on_outcome_(tag, outcome.status);
     }
 }
 

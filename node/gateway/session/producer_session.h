@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -30,12 +31,19 @@ class ProducerSession {
         std::uint64_t keyless_records = 0;  // dropped, because the topic is compacted
     };
 
-    ProducerSession(RequestChannel& channel, Options options);
+    // The record is stored, or will never be.
+    using OnOutcome = std::function<void(std::uint64_t tag, const Status&)>;
+
+    ProducerSession(RequestChannel& channel, Options options, OnOutcome on_outcome);
 
     // False until the topic has been found, and while the queue is full.
-    bool has_capacity() const { return !partitions_.empty() && queued_bytes_ < options_.max_queued_bytes; }
-    // Copies the record. A key selects the partition as in libsedge. Requires has_capacity().
-    void add(const RecordView& record);
+    bool has_capacity() const { return has_settings_ && queued_bytes_ < options_.max_queued_bytes; }
+    // Copies the record. A key selects the partition as in libsedge. If the topic names its writers, the record gets
+    // the header of `writer`, or the node's if that is empty. OnOutcome gets a `tag` that is not 0, perhaps within this
+    // call; all records have one, or none has. Requires has_capacity().
+    void add(RecordView& record, std::string_view writer, std::uint64_t tag);
+    // Takes no record before it has looked the topic up again.
+    void check_settings();
     // Sends what is due. Call it after add() and after responses; returns when to call it at the latest.
     std::uint64_t poll(std::uint64_t now_ms);
 
@@ -44,22 +52,29 @@ class ProducerSession {
     std::optional<Stall> stall() const;
 
   private:
+    struct Tagged {
+        std::uint64_t tag = 0;
+        bool has_key = false;
+    };
     struct Partition : PartitionWriter {
         using PartitionWriter::PartitionWriter;
         std::uint64_t sent_ms = 0;
+        std::deque<Tagged> tags;  // of the queued records
     };
 
     bool has_batch_in_flight() const;
-    void enqueue(const RecordView& record);
+    void enqueue(const RecordView& record, std::uint64_t tag);
     void advance_keyless_partition();
     void on_layout(std::uint64_t now_ms, const TopicLayout& layout);
     std::uint64_t send_due_batches(std::uint64_t now_ms, bool is_topic_confirmed);
     void send(std::uint64_t now_ms, Partition& partition);
-    void on_outcome(const WriteOutcome& outcome);
+    void on_outcome(Partition& partition, const WriteOutcome& outcome);
+    void report(Partition& partition, const WriteOutcome& outcome);
     void count_oversized(std::string cause);
 
     RequestChannel& channel_;
     const Options options_;
+    const OnOutcome on_outcome_;
     TopicLookup lookup_;
     TopicLayout layout_;
     std::uint64_t layout_ms_ = 0;
@@ -68,6 +83,7 @@ class ProducerSession {
     std::size_t queued_bytes_ = 0;
     std::uint32_t last_epoch_ = 0;
     std::uint64_t next_send_ms_ = kNeverMs;
+    bool has_settings_ = false;
     bool is_awaiting_responses_ = false;  // the topic was recreated while batches were in flight
     Counters counters_;
 };

@@ -28,7 +28,8 @@ struct Incidents {
 struct BridgeStatus {
     std::uint64_t records = 0;          // stored in the topic; or delivered to a peer
     std::uint64_t pending_records = 0;  // received but not stored yet; or sent but not delivered yet
-    Incidents malformed;                // messages with more than two frames
+    std::uint64_t dead_letters = 0;
+    Incidents malformed;  // messages that cannot be records, and requests out of turn
     Incidents oversized;
     Incidents overflowed;       // messages that a slow subscriber did not get
     Incidents stalled_peers;    // times that the undelivered records of a peer went to the others
@@ -42,6 +43,8 @@ class Bridge {
 
     // Call it when the socket has news, after responses, and at the time that it returned at the latest.
     virtual std::uint64_t poll(std::uint64_t now_ms, std::uint64_t wall_ms) = 0;
+    // A user, a permission, or whether a topic names its writers may have changed.
+    virtual void on_access_changed() {}
     // Begins a graceful stop; poll() continues it.
     virtual void stop() = 0;
     virtual bool has_stopped() const = 0;

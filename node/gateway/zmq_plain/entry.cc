@@ -28,6 +28,20 @@ std::string_view to_string(SocketKind kind) {
         case SocketKind::sub: return "sub";
         case SocketKind::pub: return "pub";
         case SocketKind::push: return "push";
+        case SocketKind::rep: return "rep";
+        case SocketKind::req: return "req";
+    }
+    return "";
+}
+
+const char* counterpart_of(SocketKind kind) {
+    switch (kind) {
+        case SocketKind::pull: return "PUSH";
+        case SocketKind::sub: return "PUB";
+        case SocketKind::pub: return "SUB";
+        case SocketKind::push: return "PULL";
+        case SocketKind::rep: return "REQ";
+        case SocketKind::req: return "REP";
     }
     return "";
 }

@@ -1,36 +1,80 @@
 #include "node/gateway/zmq_plain/input_bridge.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace sedge::gateway {
+namespace {
 
-InputBridge::InputBridge(RequestChannel& channel, PeerSocket& socket, std::string topic, ProducerId producer_id)
-    : socket_(socket), producer_(channel, {std::move(topic), producer_id}) {}
+// A stop takes requests for so long, if they never pause.
+constexpr std::uint64_t kLastRequestsMs = 1'000;
+// The socket does not report that its last bytes have left.
+constexpr std::uint64_t kStopLookMs = 5;
 
-std::uint64_t InputBridge::poll(std::uint64_t now_ms, std::uint64_t wall_ms) {
-    const bool has_more = receive(wall_ms);
-    const std::uint64_t next_ms = producer_.poll(now_ms);
-    return has_more ? now_ms : next_ms;
+}  // namespace
+
+InputBridge::InputBridge(RequestChannel& channel, PeerSocket& socket, const ZmqEntry& entry, ProducerId producer_id)
+    : socket_(socket),
+      reader_(entry.value_frame, entry.key_delimiter),
+      producer_(channel, {entry.topic, producer_id},
+                [this](std::uint64_t request, const Status& outcome) { replies_->on_outcome(request, outcome); }) {
+    if (entry.socket == SocketKind::rep) replies_.emplace(socket, entry.reply);
 }
 
-// True if it stopped at the limit for one poll.
-bool InputBridge::receive(std::uint64_t wall_ms) {
-    RecordView record;
-    record.timestamp_ms = wall_ms;
+std::uint64_t InputBridge::poll(std::uint64_t now_ms, std::uint64_t wall_ms) {
+    if (replies_) replies_->send_replies();
+    const Received received = has_last_requests_ ? Received::all : receive(wall_ms);
+    const std::uint64_t next_ms = producer_.poll(now_ms);
+    if (replies_) replies_->send_replies();
+    const bool is_closing = replies_ && is_stopping_;
+    if (is_closing) close_answered(now_ms, received);
+    return received == Received::up_to_poll_limit ? now_ms
+                                                  : std::min(next_ms, is_closing ? now_ms + kStopLookMs : kNeverMs);
+}
+
+InputBridge::Received InputBridge::receive(std::uint64_t wall_ms) {
+    record_.timestamp_ms = wall_ms;
     for (std::size_t messages = 0, bytes = 0; messages < kMaxRecordsPerPoll && bytes < kMaxBytesPerPoll; ++messages) {
-        const auto message = producer_.has_capacity() ? socket_.receive() : std::nullopt;
-        if (!message) return false;
-        bytes += message->first.size() + message->last.size();
-        if (message->frames > 2) {
-            ++malformed_messages_;
-            last_malformed_frames_ = message->frames;
-            continue;
-        }
-        record.key = message->frames == 2 ? std::optional(message->first) : std::nullopt;
-        record.value = message->last;
-        producer_.add(record);
+        if (!producer_.has_capacity()) return Received::up_to_capacity;
+        // Refusals free their place without a response of the node.
+        if (replies_ && !replies_->has_capacity())
+            return messages == 0 ? Received::up_to_capacity : Received::up_to_poll_limit;
+        const auto message = socket_.receive();
+        if (!message) return Received::all;
+        for (const ByteView each : message->frames) bytes += each.size();
+        store(*message);
     }
-    return true;
+    return Received::up_to_poll_limit;
+}
+
+void InputBridge::store(const ReceivedMessage& message) {
+    std::span<const ByteView> body = message.frames;
+    std::uint64_t request = 0;
+    if (replies_) {
+        Envelope envelope = envelope_of(body);
+        body = body.subspan(envelope.size());
+        request = replies_->add(message.peer, std::move(envelope));
+    }
+    const Status status = reader_.read(body, record_);
+    if (status.ok()) return producer_.add(record_, message.user, request);
+    malformed_ = {malformed_.count + 1, status.message};
+    if (replies_) replies_->on_outcome(request, status);
+}
+
+void InputBridge::stop() {
+    is_stopping_ = true;
+    socket_.finish();
+}
+
+// A REQ socket waits for ever for a lost reply, but keeps a request that it makes without a connection. So each
+// connection ends right behind its last reply.
+void InputBridge::close_answered(std::uint64_t now_ms, Received received) {
+    if (!last_requests_ms_) last_requests_ms_ = now_ms + kLastRequestsMs;
+    has_last_requests_ = has_last_requests_ || received == Received::all || now_ms >= *last_requests_ms_;
+    if (!has_last_requests_) return;
+    for (const PeerId peer : std::vector(socket_.peers())) {
+        if (!replies_->waits_for(peer)) socket_.close(peer);
+    }
 }
 
 BridgeStatus InputBridge::status() const {
@@ -38,11 +82,11 @@ BridgeStatus InputBridge::status() const {
     BridgeStatus status;
     status.records = counters.stored_records;
     status.pending_records = counters.queued_records;
-    status.malformed = {malformed_messages_, "a message has " + std::to_string(last_malformed_frames_) +
-                                                 " frames; send a value, or a key and a value"};
+    status.malformed = malformed_;
     if (counters.keyless_records != 0) {
-        const std::string cause = "the topic is compacted, so a message needs two frames: a key and a value";
-        status.malformed = {malformed_messages_ + counters.keyless_records, cause};
+        status.malformed = {malformed_.count + counters.keyless_records,
+                            "the topic is compacted, so a message needs a key: a frame before the value, or the "
+                            "entry's key_delimiter"};
     }
     status.oversized = {counters.oversized_records, counters.last_oversize_cause};
     status.stall = producer_.stall();

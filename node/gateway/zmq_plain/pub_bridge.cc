@@ -4,18 +4,35 @@
 #include <utility>
 
 namespace sedge::gateway {
+namespace {
 
-PubBridge::PubBridge(RequestChannel& channel, PeerSocket& socket, std::string topic, RecordFilter filter)
+// Last values fill a queue only so far, which leaves room for changes.
+constexpr std::size_t kLastValuesQueueBytes = 256U << 10;
+constexpr std::uint64_t kFullQueueLookMs = 20;
+
+}  // namespace
+
+PubBridge::PubBridge(RequestChannel& channel, PeerSocket& socket, const ZmqEntry& entry)
     : socket_(socket),
-      consumer_(channel, {.topic = std::move(topic), .start = StartAt::end, .filter = std::move(filter)},
+      consumer_(channel,
+                {.topic = entry.topic,
+                 .start = entry.sends_last_values ? StartAt::beginning : StartAt::end,
+                 .filter = {entry.keys}},
                 [this](const TopicLayout& layout) {
+                    if (last_values_) last_values_->on_topic(layout);
                     for (std::uint32_t i = 0; i < layout.partitions; ++i)
                         consumer_.assign(PartitionIndex{i}, std::nullopt);
-                }) {}
+                }) {
+    if (entry.sends_last_values) last_values_.emplace(channel);
+}
 
 std::uint64_t PubBridge::poll(std::uint64_t now_ms, std::uint64_t /*wall_ms*/) {
-    const std::uint64_t next_ms = publish_available(now_ms);
-    return std::min(next_ms, consumer_.poll(now_ms));
+    const bool has_more = last_values_ && subscriptions_.receive(socket_);
+    const bool has_fetched_topic = last_values_ && !has_read_topic_ && consumer_.has_reached_ends();
+    std::uint64_t next_ms = publish_available(now_ms);
+    if (has_fetched_topic && next_ms == kNeverMs) has_read_topic_ = true;
+    if (has_read_topic_) next_ms = std::min(next_ms, send_last_values(now_ms));
+    return std::min(has_more ? now_ms : next_ms, consumer_.poll(now_ms));
 }
 
 std::uint64_t PubBridge::publish_available(std::uint64_t now_ms) {
@@ -25,10 +42,11 @@ std::uint64_t PubBridge::publish_available(std::uint64_t now_ms) {
         if (should_wait(now_ms)) return now_ms + 1;  // a queue does not report that it has shrunk
         const ConsumedRecord* consumed = consumer_.next();
         if (consumed == nullptr) return kNeverMs;
-        if (!queues_.empty()) {
-            const OutgoingMessage message(consumed->record);
+        if (!queues_.empty() || last_values_) {
+            const OutgoingMessage message = message_of({}, consumed->record);
             bytes += message.size_bytes();
-            publish(message);
+            if (!last_values_ || (last_values_->add(now_ms, *consumed, consumer_.origin(), message) && has_read_topic_))
+                publish(message, consumed->record.key);
         }
         consumer_.acknowledge(consumed->ticket);
     }
@@ -58,11 +76,13 @@ bool PubBridge::should_wait(std::uint64_t now_ms) {
 }
 
 // All queues are judged before any of them grows, so that equally fast subscribers get the same messages.
-void PubBridge::publish(const OutgoingMessage& message) {
+void PubBridge::publish(const OutgoingMessage& message, std::optional<ByteView> key) {
     std::size_t added_bytes = 0;
     for (Queue& queue : queues_) {
+        if (last_values_ && !subscriptions_.wants_change(queue.peer, key, message)) continue;
         if (!has_capacity(queue)) {
             ++overflowed_messages_;
+            if (last_values_) subscriptions_.start_over(queue.peer);
         } else if (socket_.send(queue.peer, message)) {
             queue.bytes += message.cost_bytes();
             added_bytes += message.cost_bytes();
@@ -72,12 +92,32 @@ void PubBridge::publish(const OutgoingMessage& message) {
     if (added_bytes != 0) ++published_records_;
 }
 
+std::uint64_t PubBridge::send_last_values(std::uint64_t now_ms) {
+    std::size_t sent = 0;
+    bool has_more = false;
+    for (Queue& queue : queues_) {
+        while (subscriptions_.awaits_values(queue.peer) && queue.bytes < kLastValuesQueueBytes && has_capacity(queue) &&
+               sent < kMaxRecordsPerPoll) {
+            const OutgoingMessage* message = subscriptions_.take_value(queue.peer, *last_values_);
+            if (message == nullptr) break;
+            socket_.send(queue.peer, *message);
+            queue.bytes += message->cost_bytes();
+            queued_bytes_ += message->cost_bytes();
+            ++sent;
+        }
+        has_more = has_more || subscriptions_.awaits_values(queue.peer);
+    }
+    published_records_ += sent;
+    return has_more ? now_ms + (sent == 0 ? kFullQueueLookMs : 1) : kNeverMs;
+}
+
 BridgeStatus PubBridge::status() const {
     BridgeStatus status;
     status.records = published_records_;
     status.overflowed = {overflowed_messages_, "a subscriber does not read fast enough"};
     status.discontinuities = {consumer_.counters().discontinuities, consumer_.counters().last_discontinuity};
     status.stall = consumer_.stall();
+    if (last_values_) keep_oldest(status.stall, last_values_->stall());
     return status;
 }
 

@@ -1,4 +1,4 @@
-// Publishes the new records of a topic on a PUB socket.
+// Publishes the new records of a topic on a PUB socket, and if the entry says so, the last values before them.
 //
 // Each subscriber has its own queue, and misses the messages for which that has no capacity. The fastest subscriber
 // sets the pace during a burst, because the log can hold the burst; but only briefly, so that the records stay recent.
@@ -7,11 +7,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
-#include <string>
 #include <vector>
 
 #include "node/gateway/session/consumer_session.h"
 #include "node/gateway/zmq_plain/bridge.h"
+#include "node/gateway/zmq_plain/subscriptions.h"
 
 namespace sedge::gateway {
 
@@ -22,7 +22,7 @@ class PubBridge final : public Bridge {
     // How long the bridge waits for subscribers that never empty their queue.
     static constexpr std::uint64_t kMaxPacingMs = 2'000;
 
-    PubBridge(RequestChannel& channel, PeerSocket& socket, std::string topic, RecordFilter filter = {});
+    PubBridge(RequestChannel& channel, PeerSocket& socket, const ZmqEntry& entry);
 
     std::uint64_t poll(std::uint64_t now_ms, std::uint64_t wall_ms) override;
     void stop() override {}
@@ -39,9 +39,13 @@ class PubBridge final : public Bridge {
     void measure_queues();
     bool has_capacity(const Queue& queue) const;
     bool should_wait(std::uint64_t now_ms);
-    void publish(const OutgoingMessage& message);
+    void publish(const OutgoingMessage& message, std::optional<ByteView> key);
+    std::uint64_t send_last_values(std::uint64_t now_ms);
 
     PeerSocket& socket_;
+    std::optional<LastValues> last_values_;
+    Subscriptions subscriptions_;  // only with those
+    bool has_read_topic_ = false;  // to its end, once
     ConsumerSession consumer_;
     std::vector<Queue> queues_;
     std::size_t queued_bytes_ = 0;

@@ -12,9 +12,15 @@ PushBridge::PushBridge(RequestChannel& channel, PeerSocket& socket, GroupMembers
     : socket_(socket), timeouts_(timeouts), group_(channel, std::move(group), start) {}
 
 std::uint64_t PushBridge::poll(std::uint64_t now_ms, std::uint64_t /*wall_ms*/) {
+    const bool has_more = subscriptions_ && subscriptions_->receive(socket_);
+    const bool is_crowded = subscriptions_ && receivers().size() > 1;
+    crowded_since_ms_ = is_crowded ? std::optional(crowded_since_ms_.value_or(now_ms)) : std::nullopt;
+    if (is_crowded) {
+        for (const PeerId peer : receivers()) windows_.try_emplace(peer);  // one of them may take over
+    }
     for (const Delivery& delivery : socket_.take_deliveries()) on_delivery(delivery, now_ms);
-    const std::uint64_t idle_ms = update_activity(now_ms);
-    const std::uint64_t send_ms = send_available(now_ms) ? now_ms : kNeverMs;
+    const std::uint64_t idle_ms = grace_.update(now_ms, !receivers().empty(), group_);
+    const std::uint64_t send_ms = send_available(now_ms) || has_more ? now_ms : kNeverMs;
     return std::min({idle_ms, send_ms, reassign_stalled(now_ms), group_.poll(now_ms)});
 }
 
@@ -74,25 +80,13 @@ std::uint64_t PushBridge::reassignment_due_ms(const Window& stalled) const {
     return due_ms;
 }
 
-// The grace period keeps a peer that reconnects from causing two rebalances.
-std::uint64_t PushBridge::update_activity(std::uint64_t now_ms) {
-    if (!socket_.peers().empty()) {
-        idle_at_ms_.reset();
-    } else if (!idle_at_ms_) {
-        idle_at_ms_ = now_ms + kIdleMs;
-    }
-    const bool is_idle = idle_at_ms_ && now_ms >= *idle_at_ms_;
-    group_.set_active(!is_idle);
-    return is_idle ? kNeverMs : idle_at_ms_.value_or(kNeverMs);
-}
-
 // True if it stopped at the limit for one poll.
 bool PushBridge::send_available(std::uint64_t now_ms) {
     for (std::size_t records = 0, bytes = 0; records < kMaxRecordsPerPoll && bytes < kMaxBytesPerPoll; ++records) {
         const auto peer = choose_peer();
         auto parcel = peer ? take_parcel(now_ms) : std::nullopt;
         if (!peer || !parcel) return false;
-        last_peer_ = *peer;
+        if (!subscriptions_) last_peer_ = *peer;
         Window& window = windows_[*peer];
         if (!socket_.send(*peer, parcel->message)) {
             window.is_ending = true;
@@ -110,13 +104,14 @@ bool PushBridge::send_available(std::uint64_t now_ms) {
 
 // The next peer in turn whose window has capacity. An empty window always has, so stalled peers block no others.
 std::optional<PeerId> PushBridge::choose_peer() {
-    const std::vector<PeerId>& peers = socket_.peers();
+    const std::vector<PeerId>& peers = receivers();
     const auto first = static_cast<std::size_t>(std::ranges::upper_bound(peers, last_peer_) - peers.begin());
     for (std::size_t i = 0; i < peers.size(); ++i) {
         const PeerId peer = peers[(first + i) % peers.size()];
         const Window& window = windows_[peer];
         if (window.is_ending || window.is_reassigned) continue;
         if (window.bytes == 0 || window.bytes + undelivered_bytes_ < kMaxUndeliveredBytes) return peer;
+        if (subscriptions_) break;
     }
     return std::nullopt;
 }
@@ -129,7 +124,7 @@ std::optional<PushBridge::Parcel> PushBridge::take_parcel(std::uint64_t now_ms) 
     }
     const ConsumedRecord* consumed = group_.next(now_ms);
     if (consumed == nullptr) return std::nullopt;
-    return Parcel{consumed->ticket, OutgoingMessage(consumed->record)};
+    return Parcel{consumed->ticket, message_of({}, consumed->record)};
 }
 
 BridgeStatus PushBridge::status() const {
@@ -139,6 +134,10 @@ BridgeStatus PushBridge::status() const {
     status.discontinuities = {group_.counters().discontinuities, group_.counters().last_discontinuity};
     status.stalled_peers = stalled_peers_;
     status.stall = group_.stall();
+    if (crowded_since_ms_)
+        keep_oldest(status.stall, Stall{*crowded_since_ms_,
+                                        "an entry with a group serves only the first of its subscribers; give each "
+                                        "subscriber an entry and a group of its own"});
     const auto holds_commit = [this](const Parcel& each) { return group_.awaits_acknowledgement(each.ticket); };
     for (const auto& [peer, window] : windows_) {
         if (std::ranges::none_of(window.undelivered, holds_commit)) continue;

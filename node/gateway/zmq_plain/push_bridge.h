@@ -1,4 +1,5 @@
-// Distributes the records of a topic among the peers of a PUSH socket, as a member of a consumer group.
+// Distributes the records of a topic among the peers of a PUSH socket, or sends them to the subscriber of a PUB
+// socket, as a member of a consumer group.
 //
 // Invariant: a record is acknowledged, and so can be committed, only after a peer's machine has received it. Until
 // then the bridge keeps the record, and gives it to another peer if the connection ends or the peer stalls.
@@ -10,8 +11,9 @@
 #include <map>
 #include <optional>
 
-#include "node/gateway/session/group_session.h"
 #include "node/gateway/zmq_plain/bridge.h"
+#include "node/gateway/zmq_plain/idle_grace.h"
+#include "node/gateway/zmq_plain/subscriptions.h"
 
 namespace sedge::gateway {
 
@@ -26,11 +28,12 @@ class PushBridge final : public Bridge {
   public:
     // For the undelivered messages of all peers. One peer's window may take as much as all windows leave free.
     static constexpr std::size_t kMaxUndeliveredBytes = 8U << 20;
-    // The bridge leaves its group when it has had no peer for this long.
-    static constexpr std::uint64_t kIdleMs = 1'000;
 
     PushBridge(RequestChannel& channel, PeerSocket& socket, GroupMembership::Options group, StartAt start,
                StallTimeouts timeouts = {});
+    // For a PUB socket. Its oldest subscriber that has not stalled gets every record, and applies its subscriptions
+    // itself: they arrive one by one, so the node would skip the records of the later ones.
+    void serve_one_subscriber() { subscriptions_.emplace(); }
 
     std::uint64_t poll(std::uint64_t now_ms, std::uint64_t wall_ms) override;
     void stop() override { group_.stop(); }
@@ -54,7 +57,9 @@ class PushBridge final : public Bridge {
     void on_delivery(const Delivery& delivery, std::uint64_t now_ms);
     std::uint64_t reassign_stalled(std::uint64_t now_ms);
     std::uint64_t reassignment_due_ms(const Window& stalled) const;
-    std::uint64_t update_activity(std::uint64_t now_ms);
+    const std::vector<PeerId>& receivers() const {
+        return subscriptions_ ? subscriptions_->subscribers() : socket_.peers();
+    }
     bool send_available(std::uint64_t now_ms);
     std::optional<PeerId> choose_peer();
     std::optional<Parcel> take_parcel(std::uint64_t now_ms);
@@ -66,7 +71,9 @@ class PushBridge final : public Bridge {
     std::size_t undelivered_bytes_ = 0;  // of all windows
     std::deque<Parcel> returned_;        // from peers that have left or stalled; these are sent first
     PeerId last_peer_ = 0;
-    std::optional<std::uint64_t> idle_at_ms_ = 0;  // empty while there are peers
+    IdleGrace grace_;
+    std::optional<Subscriptions> subscriptions_;
+    std::optional<std::uint64_t> crowded_since_ms_;  // with several subscribers
     std::uint64_t delivered_records_ = 0;
     Incidents stalled_peers_;
 };

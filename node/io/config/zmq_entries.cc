@@ -69,7 +69,14 @@ std::string show_zmq_entry(const ZmqEntry& entry, const NodeConfig& config) {
     };
     if (entry.socket == SocketKind::sub) add_list("subscribe", entry.subscribe);
     if (!entry.keys.empty()) add_list("keys", entry.keys);
-    if (entry.socket == SocketKind::push) {
+    if (entry.value_frame != gateway::kDefaultValueFrame) add("value_frame", std::to_string(entry.value_frame));
+    if (!entry.key_delimiter.empty()) add("key_delimiter", toml_string(entry.key_delimiter));
+    if (entry.is_input() && entry.has_requests()) add("reply", toml_string(entry.reply));
+    if (entry.sends_last_values) add("last_values", "true");
+    if (entry.has_workers()) add("retries", std::to_string(entry.retries));
+    if (!entry.dead_letter.empty()) add("dead_letter", toml_string(entry.dead_letter));
+    if (entry.job_timeout_ms != 0) add("job_timeout", toml_string(std::to_string(entry.job_timeout_ms) + "ms"));
+    if (entry.has_group()) {
         add("group", toml_string(group_of(entry, config.name)));
         add("start", toml_string(entry.starts_at_end ? "end" : "beginning"));
     }

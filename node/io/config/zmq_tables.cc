@@ -18,6 +18,9 @@ namespace {
 using gateway::SocketKind;
 using gateway::ZmqEntry;
 
+constexpr std::size_t kMaxDelimiterBytes = 16, kMaxReplyBytes = 1'024;
+constexpr std::uint64_t kMaxJobTimeoutMs = 365ULL * 86'400'000;
+
 std::string quoted_excerpt(std::string_view text) { return "\"" + std::string(excerpt(text)) + "\""; }
 
 // --- Values. An error is the rest of a sentence that starts with the key. ---
@@ -54,6 +57,54 @@ Status set_entry_start(ZmqEntry& entry, const std::string& text) {
     entry.starts_at_end = word == "end" || word == "latest";
     if (entry.starts_at_end || word == "beginning" || word == "earliest") return {};
     return invalid_config(quoted_excerpt(text) + R"( is neither "beginning" nor "end")");
+}
+
+Status set_entry_value_frame(ZmqEntry& entry, const std::string& text) {
+    const auto frame = parse_number(text, gateway::kDefaultValueFrame, gateway::kMaxZmqFrames);
+    if (frame.ok()) entry.value_frame = to_size(*frame);
+    return frame.ok() ? Status{} : frame.status();
+}
+
+Status set_entry_key_delimiter(ZmqEntry& entry, const std::string& text) {
+    entry.key_delimiter = text;
+    return !text.empty() && text.size() <= kMaxDelimiterBytes
+               ? Status{}
+               : invalid_config("needs 1 to " + std::to_string(kMaxDelimiterBytes) + R"( bytes, such as " ")");
+}
+
+Status set_entry_reply(ZmqEntry& entry, const std::string& text) {
+    entry.reply = text;
+    if (text == "ERROR") return invalid_config("is the first frame of a refusal; choose another");
+    return text.size() <= kMaxReplyBytes ? Status{}
+                                         : invalid_config("has more than " + std::to_string(kMaxReplyBytes) + " bytes");
+}
+
+Status set_entry_last_values(ZmqEntry& entry, const std::string& text) {
+    const auto is_on = parse_bool(text);
+    if (!is_on.ok()) return is_on.status();
+    entry.sends_last_values = *is_on;
+    return *is_on && entry.has_group() ? invalid_config("contradicts group, whose subscriber gets every record")
+                                       : Status{};
+}
+
+Status set_entry_retries(ZmqEntry& entry, const std::string& text) {
+    const auto retries = parse_number(text, 0, gateway::kMaxJobRetries);
+    if (retries.ok()) entry.retries = static_cast<std::uint32_t>(*retries);
+    return retries.ok() ? Status{} : retries.status();
+}
+
+Status set_entry_dead_letter(ZmqEntry& entry, const std::string& text) {
+    if (text == entry.topic) return invalid_config("is the entry's own topic, so a bad job would return for ever");
+    if (text == kGroupsTopic) return invalid_config("only the mesh writes to " + text);
+    entry.dead_letter = text;
+    return check_topic_name(text);
+}
+
+Status set_entry_job_timeout(ZmqEntry& entry, const std::string& text) {
+    const auto time_ms = parse_time_span_ms(text);
+    if (!time_ms.ok()) return time_ms.status();
+    entry.job_timeout_ms = *time_ms;
+    return *time_ms <= kMaxJobTimeoutMs ? Status{} : invalid_config("is more than 365 days; omit it for no limit");
 }
 
 Status set_entry_max_peers(ZmqEntry& entry, const std::string& text) {
@@ -103,7 +154,12 @@ struct EntryKey {
     std::string_view only_for = {};
 };
 
-bool is_push_entry(const ZmqEntry& entry) { return entry.socket == SocketKind::push; }
+bool is_input_entry(const ZmqEntry& entry) { return entry.is_input(); }
+bool is_output_entry(const ZmqEntry& entry) { return !entry.is_input(); }
+bool is_entry_for_workers(const ZmqEntry& entry) { return entry.has_workers(); }
+
+constexpr std::string_view kForInputs = "the line [[zmq_in]]", kForOutputs = "the line [[zmq_out]]";
+constexpr std::string_view kForWorkers = R"(socket = "rep" or "req" in [[zmq_out]])";
 
 // In the order in which they are applied. `socket` comes before all of them.
 constexpr std::array kEntryKeys{
@@ -112,10 +168,18 @@ constexpr std::array kEntryKeys{
     EntryKey{"topic", set_entry_topic},
     EntryKey{"subscribe", add_entry_prefix, [](const ZmqEntry& entry) { return entry.socket == SocketKind::sub; },
              "socket = \"sub\""},
-    EntryKey{"keys", add_entry_key_filter, [](const ZmqEntry& entry) { return !entry.is_input(); },
-             R"(socket = "pub" or "push")"},
-    EntryKey{"group", set_entry_group, is_push_entry, "socket = \"push\""},
-    EntryKey{"start", set_entry_start, is_push_entry, "socket = \"push\""},
+    EntryKey{"value_frame", set_entry_value_frame, is_input_entry, kForInputs},
+    EntryKey{"key_delimiter", set_entry_key_delimiter, is_input_entry, kForInputs},
+    EntryKey{"reply", set_entry_reply, [](const ZmqEntry& entry) { return entry.is_input() && entry.has_requests(); },
+             R"(socket = "rep" in [[zmq_in]])"},
+    EntryKey{"keys", add_entry_key_filter, is_output_entry, kForOutputs},
+    EntryKey{"group", set_entry_group, is_output_entry, kForOutputs},
+    EntryKey{"start", set_entry_start, [](const ZmqEntry& entry) { return entry.has_group(); }, "a group"},
+    EntryKey{"last_values", set_entry_last_values,
+             [](const ZmqEntry& entry) { return entry.socket == SocketKind::pub; }, R"(socket = "pub")"},
+    EntryKey{"retries", set_entry_retries, is_entry_for_workers, kForWorkers},
+    EntryKey{"dead_letter", set_entry_dead_letter, is_entry_for_workers, kForWorkers},
+    EntryKey{"job_timeout", set_entry_job_timeout, is_entry_for_workers, kForWorkers},
     EntryKey{"max_peers", set_entry_max_peers, [](const ZmqEntry& entry) { return entry.binds; }, "bind"},
     EntryKey{"curve", set_entry_curve},
     EntryKey{"server_key", set_entry_key<&ZmqEntry::server_key>, [](const ZmqEntry& entry) { return !entry.binds; },
@@ -171,11 +235,13 @@ class EntryReader {
     }
 
     Status read_socket() {
-        const std::string choices = is_input_ ? R"("pull" or "sub")" : R"("pub" or "push")";
+        const std::string choices = is_input_ ? R"("pull", "sub" or "rep")" : R"("pub", "push", "rep" or "req")";
+        entry_.is_in_table_of_inputs = is_input_;
         const toml::node* node = table_.get("socket");
         if (node == nullptr) return fail(table_, "needs socket = " + choices);
         const std::string word = folded_name(node->value_or(std::string()));
-        for (const SocketKind kind : {SocketKind::pull, SocketKind::sub, SocketKind::pub, SocketKind::push}) {
+        for (const SocketKind kind :
+             {SocketKind::pull, SocketKind::sub, SocketKind::pub, SocketKind::push, SocketKind::rep, SocketKind::req}) {
             if (word != to_string(kind)) continue;
             entry_.socket = kind;
             if (entry_.is_input() == is_input_) return {};

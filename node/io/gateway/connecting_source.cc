@@ -18,16 +18,6 @@ namespace {
 constexpr std::uint64_t kPlainConnectTimeoutMs = 5'000;
 constexpr std::uint64_t kMinPlainRedialMs = 50, kMaxPlainRedialMs = 500;
 
-const char* counterpart_of(gateway::SocketKind kind) {
-    switch (kind) {
-        case gateway::SocketKind::pull: return "PUSH";
-        case gateway::SocketKind::sub: return "PUB";
-        case gateway::SocketKind::pub: return "SUB";
-        case gateway::SocketKind::push: break;
-    }
-    return "PULL";
-}
-
 }  // namespace
 
 ConnectingSource::ConnectingSource(Gate& gate, Poller& poller, const gateway::ZmqEntry& entry,

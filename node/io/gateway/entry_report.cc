@@ -36,6 +36,8 @@ void EntryReport::update(std::uint64_t now_ms, gateway::BridgeStatus bridge, Pla
     log("zmq_too_large", bridge_.oversized, oversized_);
     log("zmq_slow_subscriber", bridge_.overflowed, overflowed_);
     log("zmq_stalled_peer", bridge_.stalled_peers, stalled_peers_);
+    log("zmq_dead_letters", {bridge_.dead_letters, "see their headers in the topic " + entry_.dead_letter},
+        dead_letters_);
     log("zmq_records_skipped", bridge_.discontinuities, discontinuities_);
     const GateStatistics& gate = socket_.gate;
     if (gate.is_holding) peer_limit_.reached(now_ms);
@@ -55,7 +57,8 @@ void EntryReport::note_drops(const gateway::BridgeStatus& fresh) {
 }
 
 void EntryReport::lift_log_limits() {
-    for (LoggedCount* each : {&malformed_, &oversized_, &overflowed_, &stalled_peers_, &discontinuities_, &cut_off_}) {
+    for (LoggedCount* each :
+         {&malformed_, &oversized_, &overflowed_, &stalled_peers_, &discontinuities_, &cut_off_, &dead_letters_}) {
         each->next_line_ms = 0;
     }
 }
@@ -87,9 +90,10 @@ void EntryReport::add_health(std::vector<HealthProblem>& problems, std::vector<H
     if (!has_lasted(without_peer_since_ms_) || refused_since_ms_) return;
     if (!entry_.binds) {
         notes.push_back({HealthKind("zmq_no_peer"), subject(), socket_.trouble.cause + "; the node keeps trying"});
-    } else if (entry_.socket == gateway::SocketKind::push) {
-        notes.push_back(
-            {HealthKind("zmq_no_peer"), subject(), "no PULL socket is connected, so the records wait in the topic"});
+    } else if (entry_.has_group()) {
+        notes.push_back({HealthKind("zmq_no_peer"), subject(),
+                         std::string("no ") + counterpart_of(entry_.socket) +
+                             " socket is connected, so the records wait in the topic"});
     }
 }
 
@@ -120,6 +124,9 @@ void EntryReport::add_metrics(std::vector<Metric>& metrics) const {
         add_dropped(bridge_.oversized, "too_large");
         return;
     }
+    if (entry_.has_workers())
+        add("sedge_zmq_dead_letters_total", "Jobs that a plain socket has stored as dead letters",
+            bridge_.dead_letters);
     if (entry_.socket == gateway::SocketKind::pub) add_dropped(bridge_.overflowed, "slow_subscriber");
     add("sedge_zmq_skips_total", "Times that a plain socket continued at another offset, because records were gone",
         bridge_.discontinuities.count);

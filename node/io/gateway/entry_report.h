@@ -52,7 +52,7 @@ class EntryReport {
     std::optional<std::uint64_t> refused_since_ms_;
     std::uint64_t recent_drops_ = 0, dropping_until_ms_ = 0;
     std::string drop_cause_;
-    LoggedCount malformed_, oversized_, overflowed_, stalled_peers_, discontinuities_, cut_off_;
+    LoggedCount malformed_, oversized_, overflowed_, stalled_peers_, discontinuities_, cut_off_, dead_letters_;
     LimitLog peer_limit_;
 };
 

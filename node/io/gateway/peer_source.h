@@ -32,6 +32,8 @@ class PeerSource {
 
     // The connections whose users have lost their permission.
     virtual std::vector<ConnectionNumber> take_revoked() { return {}; }
+    // Empty if the peer has not logged in.
+    virtual std::string user_of(ConnectionNumber /*connection*/) { return {}; }
     virtual Trouble trouble() const { return {}; }
     virtual std::uint64_t failed_handshakes() const = 0;
 };

@@ -15,11 +15,18 @@ constexpr int kPlainConnectionEvents = ZMQ_EVENT_CONNECTED | ZMQ_EVENT_HANDSHAKE
                                        ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL | ZMQ_EVENT_HANDSHAKE_FAILED_AUTH |
                                        ZMQ_EVENT_DISCONNECTED | ZMQ_EVENT_CLOSED;
 
-zmq::socket_type socket_type_of(gateway::SocketKind kind) {
-    switch (kind) {
+// Larger frames are sent without a copy.
+constexpr std::size_t kCopiedFrameBytes = 256;
+
+// The bridges keep the envelopes and the subscriptions themselves.
+zmq::socket_type socket_type_of(const gateway::ZmqEntry& entry) {
+    switch (entry.socket) {
         case gateway::SocketKind::pull: return zmq::socket_type::pull;
         case gateway::SocketKind::sub: return zmq::socket_type::sub;
-        case gateway::SocketKind::pub: return zmq::socket_type::pub;
+        case gateway::SocketKind::pub:
+            return entry.follows_subscriptions() ? zmq::socket_type::xpub : zmq::socket_type::pub;
+        case gateway::SocketKind::rep: return zmq::socket_type::router;
+        case gateway::SocketKind::req: return zmq::socket_type::dealer;
         case gateway::SocketKind::push: break;
     }
     return zmq::socket_type::push;
@@ -49,7 +56,8 @@ bool send_plain_frame(zmq::socket_t& socket, zmq::message_t frame, int flags) {
 
 PlainConnection::PlainConnection(zmq::context_t& context, Poller& poller, const gateway::ZmqEntry& entry, Hooks hooks)
     : hooks_(std::move(hooks)),
-      socket_(context, socket_type_of(entry.socket)),
+      type_(socket_type_of(entry)),
+      socket_(context, type_),
       monitor_(context, zmq::socket_type::pair),
       queued_bytes_(std::make_shared<std::atomic<std::size_t>>(0)),
       // Asking for the events also resets the descriptor.
@@ -64,6 +72,8 @@ PlainConnection::PlainConnection(zmq::context_t& context, Poller& poller, const 
     // The gate bounds the input, and the bridge the output.
     socket_.set(zmq::sockopt::rcvhwm, 0);
     socket_.set(zmq::sockopt::sndhwm, 0);
+    if (type_ == zmq::socket_type::router) socket_.set(zmq::sockopt::router_mandatory, true);
+    if (type_ == zmq::socket_type::xpub) socket_.set(zmq::sockopt::xpub_manual, true);
     if (entry.socket == gateway::SocketKind::sub) {
         for (const std::string& prefix : entry.subscribe) socket_.set(zmq::sockopt::subscribe, prefix);
     }
@@ -89,17 +99,40 @@ std::optional<PlainConnection::Event> PlainConnection::next_event() {
     return Event{kind, value};
 }
 
-bool PlainConnection::send(const gateway::OutgoingMessage& message) {
-    if (message.frames() == 2) {
-        const ByteView key = message.key().view();
-        if (!send_plain_frame(socket_, zmq::message_t(key.data(), key.size()), ZMQ_SNDMORE)) return false;
+bool PlainConnection::receive(std::vector<zmq::message_t>& frames) {
+    frames.clear();
+    if (type_ == zmq::socket_type::router) {
+        zmq::message_t routing_id;
+        if (!receive_frame(socket_, routing_id)) return false;
+        routing_id_ = std::move(routing_id);
     }
-    auto queued = std::make_unique<QueuedFrame>(QueuedFrame{message.value(), message.cost_bytes(), queued_bytes_});
-    const ByteView value = queued->bytes.view();
-    // NOLINTNEXTLINE(cppcoreguidelines-pro-type-const-cast): libzmq does not write to a message that it sends.
-    zmq::message_t frame(const_cast<std::byte*>(value.data()), value.size(), release_queued_frame, queued.get());
-    queued_bytes_->fetch_add(queued.release()->cost_bytes, std::memory_order_relaxed);
-    return send_plain_frame(socket_, std::move(frame), 0);
+    do {
+        if (!receive_frame(socket_, frames.emplace_back())) return false;
+    } while (frames.back().more());
+    // The socket has one peer, and sends it whatever the bridge chooses.
+    if (type_ == zmq::socket_type::xpub) socket_.set(zmq::sockopt::subscribe, "");
+    return true;
+}
+
+bool PlainConnection::send(const gateway::OutgoingMessage& message) {
+    if (type_ == zmq::socket_type::router &&
+        !send_plain_frame(socket_, zmq::message_t(routing_id_.data(), routing_id_.size()), ZMQ_SNDMORE))
+        return false;
+    for (std::size_t i = 0; i < message.frames(); ++i) {
+        const bool is_last = i + 1 == message.frames();
+        const ByteView bytes = message.frame(i);
+        if (!is_last && bytes.size() <= kCopiedFrameBytes) {
+            if (!send_plain_frame(socket_, zmq::message_t(bytes.data(), bytes.size()), ZMQ_SNDMORE)) return false;
+            continue;
+        }
+        auto queued = std::make_unique<QueuedFrame>(
+            QueuedFrame{message.share(i), is_last ? message.cost_bytes() : 0, queued_bytes_});
+        // NOLINTNEXTLINE(cppcoreguidelines-pro-type-const-cast): libzmq does not write to a message that it sends.
+        zmq::message_t frame(const_cast<std::byte*>(bytes.data()), bytes.size(), release_queued_frame, queued.get());
+        queued_bytes_->fetch_add(queued.release()->cost_bytes, std::memory_order_relaxed);
+        if (!send_plain_frame(socket_, std::move(frame), is_last ? 0 : ZMQ_SNDMORE)) return false;
+    }
+    return true;
 }
 
 }  // namespace sedge::node

@@ -7,6 +7,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <vector>
 #include <zmq.hpp>
 
 #include "node/gateway/zmq_plain/entry.h"
@@ -35,10 +36,12 @@ class PlainConnection {
     PlainConnection(const PlainConnection&) = delete;
     PlainConnection& operator=(const PlainConnection&) = delete;
 
-    // For options, connecting and receiving.
+    // For options and connecting.
     zmq::socket_t& socket() { return socket_; }
     std::optional<Event> next_event();
 
+    // False if no message is waiting.
+    bool receive(std::vector<zmq::message_t>& frames);
     // False if the connection is ending.
     bool send(const gateway::OutgoingMessage& message);
     // The cost of the messages that libzmq has not written or dropped yet.
@@ -46,6 +49,8 @@ class PlainConnection {
 
   private:
     const Hooks hooks_;
+    const zmq::socket_type type_;
+    zmq::message_t routing_id_;  // for a ROUTER
     zmq::socket_t socket_;
     zmq::socket_t monitor_;
     const std::shared_ptr<std::atomic<std::size_t>> queued_bytes_;

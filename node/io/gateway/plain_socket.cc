@@ -11,7 +11,7 @@ namespace sedge::node {
 namespace {
 
 // A message up to this size is received even if no topic can hold it, which saves the messages around it.
-constexpr std::uint64_t kMaxPlainMessageBytes = 32U << 20, kMaxPlainMessageFrames = 256;
+constexpr std::uint64_t kMaxPlainMessageBytes = 32U << 20;
 constexpr std::uint64_t kMaxPlainQueuedCost = 12U << 20;
 // All that a peer of a PUB or PUSH socket may ever send, which is only subscriptions.
 constexpr std::uint64_t kMaxUpstreamFrames = 4'096, kMaxUpstreamBytes = 64U << 10, kMaxUpstreamFrameBytes = 512;
@@ -20,6 +20,9 @@ constexpr std::size_t kMessagesBetweenDispatches = 128;
 // libzmq reports no event when it has no descriptor for a connection.
 constexpr std::uint64_t kPlainAttachTimeoutMs = 10'000;
 constexpr std::uint64_t kPlainSweepIntervalMs = 500;
+constexpr int kLastRepliesMs = 1'000;
+
+bool has_budgeted_input(const gateway::ZmqEntry& entry) { return entry.is_input() || entry.has_requests(); }
 
 GateOptions plain_gate_options(const gateway::ZmqEntry& entry, const EntrySecurity& security) {
     GateOptions gate;
@@ -27,9 +30,9 @@ GateOptions plain_gate_options(const gateway::ZmqEntry& entry, const EntrySecuri
     gate.security = security.server;
     gate.greeting_timeout_ms = PlainConnection::kHandshakeTimeoutMs;
     gate.credits_heartbeats = true;
-    if (entry.is_input()) {
+    if (has_budgeted_input(entry)) {
         gate.limits.frame_bytes = kMaxPlainMessageBytes;
-        gate.limits.message_cost = message_cost(kMaxPlainMessageBytes, kMaxPlainMessageFrames);
+        gate.limits.message_cost = message_cost(kMaxPlainMessageBytes, gateway::kMaxZmqFrames);
         gate.limits.queued_cost = kMaxPlainQueuedCost;
         gate.limits.unfinished_cost = 2 * gate.limits.message_cost;
         return gate;
@@ -37,7 +40,7 @@ GateOptions plain_gate_options(const gateway::ZmqEntry& entry, const EntrySecuri
     gate.limits.is_send_only = true;
     gate.limits.frame_bytes = kMaxUpstreamFrameBytes;
     gate.limits.message_cost = message_cost(kMaxUpstreamBytes, kMaxUpstreamFrames);
-    gate.measures_delivery = entry.socket == gateway::SocketKind::push;
+    gate.measures_delivery = entry.waits_for_deliveries();
     // Disconnecting a worker that is busy for long would discard the records in its kernel's buffer.
     if (gate.measures_delivery) gate.tcp.user_timeout_ms = 0;
     return gate;
@@ -123,6 +126,7 @@ void PlainSocket::find_old_handshakes() {
 
 void PlainSocket::establish(ConnectionNumber number, Peer& peer) {
     if (std::exchange(peer.is_established, true)) return;
+    peer.user = source_->user_of(number);
     established_.insert(std::ranges::upper_bound(established_, number), number);
     // Asking for the events arms the socket's descriptor.
     if ((peer.connection->socket().get(zmq::sockopt::events) & ZMQ_POLLIN) != 0) mark_readable(number);
@@ -185,20 +189,22 @@ std::optional<gateway::ReceivedMessage> PlainSocket::receive() {
             for (const ConnectionNumber number : std::exchange(with_events_, {})) handle_events(number);
         }
         if (readable_.empty()) {
-            message_.clear();
+            frames_.clear();
             if (has_seen_all) gate_.on_drained();
             return std::nullopt;
         }
         const ConnectionNumber number = readable_.front();
         readable_.pop_front();
         Peer& peer = connections_.at(number);
-        const MessageSize size = receive_message(peer.connection->socket(), message_);
-        peer.is_readable = size.frames != 0;
+        peer.is_readable = peer.connection->receive(frames_);
         if (!peer.is_readable) continue;
         readable_.push_back(number);
-        gate_.on_taken(number, size.bytes, size.frames, peer.is_encrypted);
-        if (peer.is_revoked) continue;
-        return gateway::ReceivedMessage{size.frames, message_.bytes(0), message_.bytes(message_.frames() - 1)};
+        std::size_t bytes = 0;
+        frame_views_.clear();
+        for (const zmq::message_t& each : frames_)
+            bytes += frame_views_.emplace_back(each.data<std::byte>(), each.size()).size();
+        if (has_budgeted_input(entry_)) gate_.on_taken(number, bytes, frames_.size(), peer.is_encrypted);
+        if (!peer.is_revoked) return gateway::ReceivedMessage{number, frame_views_, peer.user};
     }
 }
 
@@ -207,22 +213,41 @@ std::optional<gateway::ReceivedMessage> PlainSocket::receive() {
 void PlainSocket::finish() {
     is_finishing_ = true;
     source_->stop();
-    gate_.end_output();
+    if (!entry_.has_requests()) gate_.end_output();
+}
+
+// The gate may still be writing the last replies.
+bool PlainSocket::has_finished() const {
+    return is_finishing_ && connections_.empty() && (!entry_.has_requests() || gate_.statistics().open == 0);
+}
+
+void PlainSocket::close(gateway::PeerId peer) {
+    connections_.at(peer).connection->socket().set(zmq::sockopt::linger, kLastRepliesMs);
+    detach(peer);
+}
+
+void PlainSocket::cut_off(gateway::PeerId peer, std::string_view reason) {
+    if (std::erase(established_, peer) == 0) return;
+    connections_.at(peer).is_revoked = true;
+    gate_.cut_off(peer, reason);
 }
 
 // --- Output ---
 
 bool PlainSocket::send(gateway::PeerId peer, const gateway::OutgoingMessage& message) {
-    const Peer& to = connections_.at(peer);
-    if (to.is_encrypted) {
-        if (message.frames() == 2 && message.key().size() == kPongBytes) gate_.on_lookalike_sent(peer);
-        if (message.value().size() == kPongBytes) gate_.on_lookalike_sent(peer);
+    const auto found = connections_.find(peer);
+    if (found == connections_.end() || found->second.is_revoked) return false;
+    for (std::size_t i = 0; found->second.is_encrypted && i < message.frames(); ++i) {
+        if (message.frame(i).size() == kPongBytes) gate_.on_lookalike_sent(peer);
     }
-    return to.connection->send(message);
+    // A send can use up the signal of a message that has arrived.
+    if (entry_.has_requests() || entry_.follows_subscriptions()) mark_readable(peer);
+    return found->second.connection->send(message);
 }
 
 std::size_t PlainSocket::queued_bytes(gateway::PeerId peer) const {
-    return connections_.at(peer).connection->queued_bytes();
+    const auto found = connections_.find(peer);
+    return found == connections_.end() ? 0 : found->second.connection->queued_bytes();
 }
 
 std::vector<gateway::Delivery> PlainSocket::take_deliveries() {

@@ -1,4 +1,4 @@
-// The PULL, SUB, PUB or PUSH socket of one configuration entry, behind a gate. Event loop only.
+// The socket of one configuration entry, behind a gate. Event loop only.
 //
 // Each peer has a zmq socket of its own. A shared one would not reveal which peer a message went to, so PUSH could not
 // resend what a broken connection had not delivered, and PUB could not bound each subscriber's queue in bytes.
@@ -10,6 +10,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <string>
 #include <vector>
 
 #include "node/gateway/session/retry.h"
@@ -19,7 +20,6 @@
 #include "node/io/gateway/peer_source.h"
 #include "node/io/gateway/plain_connection.h"
 #include "node/io/zmq/admission.h"
-#include "node/io/zmq/zmq_message.h"
 
 namespace sedge::node {
 
@@ -54,7 +54,9 @@ class PlainSocket final : public gateway::PeerSocket {
     const std::vector<gateway::PeerId>& peers() const override { return established_; }
     std::optional<gateway::ReceivedMessage> receive() override;
     void finish() override;
-    bool has_finished() const override { return is_finishing_ && connections_.empty(); }
+    bool has_finished() const override;
+    void close(gateway::PeerId peer) override;
+    void cut_off(gateway::PeerId peer, std::string_view reason) override;
     bool send(gateway::PeerId peer, const gateway::OutgoingMessage& message) override;
     std::size_t queued_bytes(gateway::PeerId peer) const override;
     std::vector<gateway::Delivery> take_deliveries() override;
@@ -62,8 +64,9 @@ class PlainSocket final : public gateway::PeerSocket {
   private:
     struct Peer {
         std::unique_ptr<PlainConnection> connection;
-        std::shared_ptr<const std::atomic<std::uint64_t>> delivered_frames;  // only for PUSH
+        std::shared_ptr<const std::atomic<std::uint64_t>> delivered_frames;  // if the entry waits for deliveries
         std::shared_ptr<const std::atomic<bool>> has_old_handshake;
+        std::string user;
         std::uint64_t reported_frames = 0;
         std::uint64_t attached_ms = 0;
         bool is_encrypted = false;
@@ -91,7 +94,8 @@ class PlainSocket final : public gateway::PeerSocket {
     std::set<ConnectionNumber> with_events_;
     std::deque<ConnectionNumber> readable_;
     std::vector<gateway::Delivery> final_deliveries_;
-    ZmqInbound message_;
+    std::vector<zmq::message_t> frames_;  // of the last message
+    std::vector<ByteView> frame_views_;
     std::size_t received_since_dispatch_ = 0;
     std::uint64_t now_ms_ = 0;
     std::uint64_t next_sweep_ms_ = gateway::kNeverMs;

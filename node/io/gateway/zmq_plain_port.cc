@@ -78,7 +78,11 @@ Admission ZmqPlainPort::admission_for(const gateway::ZmqEntry& config, bool node
 }
 
 void ZmqPlainPort::on_access_changed() {
-    for (const auto& entry : entries_) entry->socket.reauthenticate();
+    for (const auto& entry : entries_) {
+        entry->socket.reauthenticate();
+        entry->bridge->on_access_changed();
+        entry->next_poll_ms = 0;
+    }
 }
 
 void ZmqPlainPort::begin_drain() {

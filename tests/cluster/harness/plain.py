@@ -13,11 +13,12 @@ def free_endpoint():
 
 
 def entries_text(*entries):
-    """Each entry is a dict of its keys. The topic is "t" unless it has one."""
+    """Each entry is a dict of its keys. The topic is "t" unless it has one. The socket "rep in" fills it."""
     lines = []
     for entry in entries:
-        lines.append("[[zmq_in]]" if entry["socket"] in ("pull", "sub") else "[[zmq_out]]")
-        lines += [f"{key} = {json.dumps(value)}" for key, value in {"topic": "t", **entry}.items()]
+        lines.append("[[zmq_in]]" if entry["socket"] in ("pull", "sub", "rep in") else "[[zmq_out]]")
+        keys = {"topic": "t", **entry, "socket": entry["socket"].removesuffix(" in")}
+        lines += [f"{key} = {json.dumps(value)}" for key, value in keys.items()]
     return "\n".join(lines) + "\n"
 
 

@@ -15,7 +15,7 @@ MISTAKES = [
     (entries_text({"socket": "sub"}), "needs bind or connect"),
     (entries_text(PULL).replace('topic = "t"', ""), "needs topic"),
     (entries_text(PULL).replace('"pull"', '"push"'), '"push" belongs in [[zmq_out]]'),
-    (entries_text(PULL).replace('"pull"', '"dealer"'), 'socket must be "pull" or "sub", not "dealer"'),
+    (entries_text(PULL).replace('"pull"', '"dealer"'), 'socket must be "pull", "sub" or "rep", not "dealer"'),
     (entries_text(PULL).replace("[[zmq_in]]", "[zmq_in]"), "in double brackets"),
     (entries_text(PULL).replace("[[zmq_in]]", "[[zmq_inn]]"), 'did you mean "zmq_in"?'),
     (entries_text(PULL | {"log_level": "debug"}), "move it above the first table"),
@@ -25,6 +25,11 @@ MISTAKES = [
     (entries_text(PULL | {"topic": ["a"]}), "topic: must be a single value"),
     (entries_text(PULL | {"subscribe": "a"}), 'subscribe is only for entries with socket = "sub"'),
     (entries_text(PUSH | {"start": "middle"}), 'neither "beginning" nor "end"'),
+    (entries_text(PULL | {"value_frame": 1}), "value_frame: "),
+    (entries_text(PULL | {"reply": "yes"}), 'reply is only for entries with socket = "rep"'),
+    (entries_text(PUSH | {"socket": "req", "dead_letter": "t"}), "the entry's own topic"),
+    (entries_text(PUSH | {"socket": "pub", "group": "g", "last_values": True}), "contradicts group"),
+    (entries_text(PUSH | {"socket": "pub", "start": "end"}), "start is only for entries with a group"),
     (entries_text(PULL, {"socket": "pub", "bind": "tcp://*:5555"}), "the address is taken by"),
     (entries_text(PUSH, PUSH), "has the same socket, address and topic"),
     (entries_text(PULL | {"curve": True}), "CURVE needs a key"),
@@ -46,7 +51,9 @@ def test_a_mistake_names_file_entry_and_cause(new_node, tmp_path, text, expected
 
 def test_check_shows_entries_that_can_be_read_again(new_node, tmp_path):
     sub = {"socket": "sub", "bind": "tcp://*:5557", "subscribe": ['a"\\', "\x00"]}
-    node = configure(new_node(options=["--name", "n"]), sub, PUSH)
+    rep = {"socket": "rep in", "bind": "tcp://*:5558", "reply": "", "value_frame": 3, "key_delimiter": " "}
+    req = {"socket": "req", "bind": "tcp://*:5559", "retries": 0, "dead_letter": "failed", "job_timeout": "1m"}
+    node = configure(new_node(options=["--name", "n"]), sub, rep, PUSH, req)
     shown = node.run_to_end("--check").stdout
     assert 'group = "zmq.n.t.127.0.0.1-5556"' in shown
     (tmp_path / "again.toml").write_text(shown[shown.index("[[zmq_in]]") :])

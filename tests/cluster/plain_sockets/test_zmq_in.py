@@ -14,7 +14,7 @@ def test_frames_become_records_and_bad_messages_are_counted(new_node, sockets):
     endpoint = free_endpoint()
     node = configure(new_node(), {"socket": "pull", "bind": endpoint}).start()
     push = sockets.open(zmq.PUSH, endpoint)
-    for frames in ([b"v"], [b"a", b"b", b"c"], [b"k", b""], [bytes(2 << 20)], [b"x"] * 100, [bytes(9 << 20)], [b"end"]):
+    for frames in ([b"v"], [b""] * 257, [b"k", b""], [bytes(2 << 20)], [b"x"] * 300, [bytes(9 << 20)], [b"end"]):
         push.send_multipart(frames)
     assert "sedge topic create t" in wait_until(lambda: health(node, "zmq_stuck"), "the missing topic is reported")[0]
     with Client(node) as client:

@@ -31,12 +31,17 @@ class BridgedMesh {
     explicit BridgedMesh(std::size_t nodes);
 
     node::MeshShell mesh;
+    // A planted bug: the bridges take each write for stored at once.
+    bool acknowledges_early = false;
     // Sees each request of a bridge, and may change its body.
     std::function<void(const RequestBody&, Buffer& body)> on_request = [](const RequestBody&, Buffer&) {};
 
     Gateway& add(SocketKind kind, std::size_t node = 0, const std::string& group = "g", bool starts_at_end = false);
+    // Sets the entry's topic.
+    Gateway& add(ZmqEntry entry, std::size_t node = 0);
     // Without a graceful stop.
     void remove(const Gateway& gateway);
+    void remove_all() { gateways_.clear(); }
     void stop(Gateway& gateway);
 
     // One millisecond.
@@ -51,9 +56,11 @@ class BridgedMesh {
 
     void create_topic(std::uint32_t partitions, std::string_view max_batch_bytes = "1MB");
     void delete_topic();
-    void produce(const std::string& key, const std::string& value);
+    void produce(const std::optional<std::string>& key, const std::string& value);
     // By partition.
     std::vector<std::vector<Frames>> stored();
+    // Of partition 0.
+    std::vector<PlainRecord> records_of(std::string_view topic);
     // The sum over the topic's partitions.
     std::uint64_t committed(std::string_view group = "g");
 

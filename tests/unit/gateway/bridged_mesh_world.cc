@@ -16,9 +16,13 @@ BridgedMesh::Gateway& BridgedMesh::add(SocketKind kind, std::size_t node, const 
                                        bool starts_at_end) {
     ZmqEntry entry;
     entry.socket = kind;
-    entry.topic = kTopic;
-    entry.group = group;
+    if (kind != SocketKind::pub) entry.group = group;
     entry.starts_at_end = starts_at_end;
+    return add(std::move(entry), node);
+}
+
+BridgedMesh::Gateway& BridgedMesh::add(ZmqEntry entry, std::size_t node) {
+    entry.topic = kTopic;
     Gateway& gateway = gateways_.emplace_back();
     gateway.node = node;
     gateway.bridge = make_bridge(entry, mesh.node(node).name, ++starts_, gateway.channel, gateway.socket);
@@ -54,6 +58,11 @@ void BridgedMesh::serve(Gateway& gateway) {
         const auto request = std::get<Request>(decode_request(encoded.header));
         on_request(request.body, encoded.body);
         gateway.correlation_ids[mesh.send(gateway.node, request.body, encoded.body)] = request.correlation_id;
+        if (!acknowledges_early || !std::holds_alternative<ProduceRequest>(request.body)) continue;
+        Buffer header;
+        encode_response(request.correlation_id, ProduceResponse{}, header);
+        gateway.channel.on_response(mesh.now.monotonic_ms, header, {});
+        gateway.next_poll_ms = 0;
     }
 }
 
@@ -126,10 +135,10 @@ void BridgedMesh::delete_topic() {
     REQUIRE(std::holds_alternative<DeleteTopicResponse>(ask(DeleteTopicRequest{kTopic})));
 }
 
-void BridgedMesh::produce(const std::string& key, const std::string& value) {
+void BridgedMesh::produce(const std::optional<std::string>& key, const std::string& value) {
     ProduceRequest request;
     request.topic = kTopic;
-    request.key = as_bytes(key);
+    if (key) request.key = as_bytes(*key);
     request.value = as_bytes(value);
     REQUIRE(std::holds_alternative<ProduceResponse>(ask(request)));
 }
@@ -150,6 +159,10 @@ std::vector<std::vector<Frames>> BridgedMesh::stored() {
         }
     }
     return partitions;
+}
+
+std::vector<PlainRecord> BridgedMesh::records_of(std::string_view topic) {
+    return std::get<FetchResponse>(ask(FetchRequest{topic, {}, {}, 1U << 20, 0, true})).records;
 }
 
 std::uint64_t BridgedMesh::committed(std::string_view group) {

@@ -14,15 +14,22 @@ namespace sedge::gateway {
 
 using Frames = std::vector<std::string>;
 
+inline Frames frames_of(const OutgoingMessage& message) {
+    Frames frames;
+    for (std::size_t i = 0; i < message.frames(); ++i) frames.emplace_back(as_text(message.frame(i)));
+    return frames;
+}
+
 class FakeSocket final : public PeerSocket {
   public:
-    std::deque<Frames> incoming;
-    std::vector<Frames> delivered;  // to all peers, in order
+    std::deque<std::pair<PeerId, Frames>> incoming;
+    std::vector<Frames> delivered;           // to all peers, in order
+    std::map<PeerId, std::string> cut_offs;  // with their reasons
     bool has_news = false;
     bool confirms_unsent = false;  // a planted bug: a message counts as delivered when it is queued
 
-    void offer(Frames message) {
-        incoming.push_back(std::move(message));
+    void offer(Frames message, PeerId from = 0) {
+        incoming.emplace_back(from, std::move(message));
         has_news = true;
     }
     PeerId connect() {
@@ -30,23 +37,28 @@ class FakeSocket final : public PeerSocket {
         queues_[++last_peer_];
         return peers_.emplace_back(last_peer_);
     }
-    // Loses the peer's queue.
+    // Loses the peer's queue, and its unread messages.
     void disconnect(PeerId peer) {
         has_news = true;
         deliveries_.push_back({peer, queues_.at(peer).frames, true});
         queues_.erase(peer);
         std::erase(peers_, peer);
+        std::erase_if(incoming, [peer](const auto& each) { return each.first == peer; });
     }
+    bool is_connected(PeerId peer) const { return queues_.contains(peer); }
     void deliver(PeerId peer, std::size_t max_messages = SIZE_MAX) {
+        for (Frames& each : take(peer, max_messages)) delivered.push_back(std::move(each));
+    }
+    std::vector<Frames> take(PeerId peer, std::size_t max_messages = SIZE_MAX) {
+        std::vector<Frames> taken;
         Queue& queue = queues_.at(peer);
-        for (; max_messages != 0 && !queue.messages.empty(); --max_messages, queue.messages.pop_front()) {
+        for (; taken.size() < max_messages && !queue.messages.empty(); queue.messages.pop_front()) {
             const OutgoingMessage& message = queue.messages.front();
-            Frames& frames = delivered.emplace_back();
-            if (message.frames() == 2) frames.emplace_back(as_text(message.key().view()));
-            frames.emplace_back(as_text(message.value().view()));
+            taken.push_back(frames_of(message));
             queue.bytes -= message.cost_bytes();
             if (!confirms_unsent) confirm(peer, message);
         }
+        return taken;
     }
 
     const std::vector<PeerId>& peers() const override { return peers_; }
@@ -54,17 +66,28 @@ class FakeSocket final : public PeerSocket {
         if (incoming.empty()) return std::nullopt;
         received_ = std::move(incoming.front());
         incoming.pop_front();
-        return ReceivedMessage{received_.size(), as_bytes(received_.front()), as_bytes(received_.back())};
+        views_.clear();
+        for (const std::string& each : received_.second) views_.push_back(as_bytes(each));
+        return ReceivedMessage{received_.first, views_};
     }
     void finish() override { is_finishing_ = true; }
-    bool has_finished() const override { return is_finishing_ && incoming.empty(); }
+    bool has_finished() const override { return is_finishing_ && incoming.empty() && peers_.empty(); }
+    void close(PeerId peer) override {
+        deliver(peer);
+        disconnect(peer);
+    }
+    void cut_off(PeerId peer, std::string_view reason) override {
+        cut_offs[peer] = reason;
+        disconnect(peer);
+    }
     bool send(PeerId peer, const OutgoingMessage& message) override {
+        if (!is_connected(peer)) return false;
         queues_.at(peer).messages.push_back(message);
         queues_.at(peer).bytes += message.cost_bytes();
         if (confirms_unsent) confirm(peer, message);
         return true;
     }
-    std::size_t queued_bytes(PeerId peer) const override { return queues_.at(peer).bytes; }
+    std::size_t queued_bytes(PeerId peer) const override { return is_connected(peer) ? queues_.at(peer).bytes : 0; }
     std::vector<Delivery> take_deliveries() override { return std::exchange(deliveries_, {}); }
 
   private:
@@ -82,7 +105,8 @@ class FakeSocket final : public PeerSocket {
     std::vector<PeerId> peers_;
     std::map<PeerId, Queue> queues_;
     std::vector<Delivery> deliveries_;
-    Frames received_;
+    std::pair<PeerId, Frames> received_;
+    std::vector<ByteView> views_;
     PeerId last_peer_ = 0;
     bool is_finishing_ = false;
 };

@@ -15,17 +15,17 @@ std::string stall_cause(const BridgedMesh::Gateway& gateway) {
     return gateway.bridge->status().stall.value_or(Stall{}).cause;
 }
 
-TEST_CASE("one frame is a value, two are key and value, and more are dropped", "[input_bridge]") {
+TEST_CASE("one frame is a value, two are key and value, and too many are dropped", "[input_bridge]") {
     BridgedMesh world(1);
     world.create_topic(1);
     auto& pull = world.add(SocketKind::pull);
-    for (const Frames& each : {Frames{"v"}, Frames{"a", "b", "c"}, Frames{"k", "v"}, Frames{""}, Frames{"", ""}}) {
+    for (const Frames& each : {Frames{"v"}, Frames(kMaxZmqFrames + 1), Frames{"k", "v"}, Frames{""}, Frames{"", ""}}) {
         pull.socket.offer(each);
     }
     REQUIRE(has_stored(world, pull, 4));
     CHECK(world.stored() == Partitions{{{"v"}, {"k", "v"}, {""}, {"", ""}}});
     CHECK(pull.bridge->status().malformed.count == 1);
-    CHECK_THAT(pull.bridge->status().malformed.last_cause, Catch::Contains("3 frames"));
+    CHECK_THAT(pull.bridge->status().malformed.last_cause, Catch::Contains("257 frames"));
 }
 
 TEST_CASE("nothing is received until the topic exists", "[input_bridge]") {

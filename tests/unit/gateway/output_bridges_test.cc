@@ -192,7 +192,7 @@ TEST_CASE("PUSH follows a recreated topic from its beginning", "[output_bridges]
     for (const char* value : {"a", "b"}) world.produce("k", value);
     CHECK(take_values(world, push, worker) == Frames{"a", "b"});
     if (is_idle_meanwhile) push.socket.disconnect(worker);
-    world.pass(2 * PushBridge::kIdleMs);
+    world.pass(2 * IdleGrace::kIdleMs);
     world.delete_topic();
     world.create_topic(2);
     for (const char* value : {"c", "d", "e"}) world.produce("k", value);
@@ -215,7 +215,7 @@ TEST_CASE("PUSH sockets in one group share the partitions of the nodes that have
     CHECK((of_first != 0 && of_second != 0 && of_first + of_second == 20));
 
     second.socket.disconnect(leaving);
-    world.pass(PushBridge::kIdleMs);
+    world.pass(IdleGrace::kIdleMs);
     for (int i = 0; i < 20; ++i) world.produce(std::to_string(i), "later");
     CHECK(take_values(world, first, staying) == Frames(20, "later"));
 }

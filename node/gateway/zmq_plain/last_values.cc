@@ -1,0 +1,72 @@
+#include "node/gateway/zmq_plain/last_values.h"
+
+#include <utility>
+
+namespace sedge::gateway {
+
+LastValues::LastValues(RequestChannel& channel) : hello_(channel) {
+    hello_.start(HelloRequest{}, [this](const Reply& reply) {
+        if (const auto* hello = std::get_if<HelloResponse>(&reply.body)) own_mesh_ = mesh_tag(hello->mesh_id);
+    });
+}
+
+void LastValues::on_topic(const TopicLayout& layout) {
+    if (std::exchange(layout_, layout).id == layout.id) return;
+    values_.clear();
+    bytes_ = 0;
+    stall_.reset();
+}
+
+std::size_t LastValues::bytes_of(std::string_view key, const Value& value) {
+    constexpr std::size_t kValueBytes = 256;
+    return kValueBytes + key.size() + (value.message ? value.message->size_bytes() : 0);
+}
+
+bool LastValues::add(std::uint64_t now_ms, const ConsumedRecord& consumed, const std::optional<RecordOrigin>& origin,
+                     const OutgoingMessage& message) {
+    const RecordView& record = consumed.record;
+    if (!record.key) return true;
+    const std::string_view key = as_text(*record.key);
+    Value value{sighting_of(consumed.ticket.partition, record, origin),
+                record.value ? std::optional(message) : std::nullopt};
+    if (const auto known = values_.find(key); known != values_.end()) {
+        const KeySighting& last = known->second.sighting;
+        if (last.partition != value.sighting.partition &&
+            !is_later_sighting(*record.key, layout_.partition_counts, own_mesh_, value.sighting, last))
+            return false;
+        bytes_ -= bytes_of(key, known->second);
+        values_.erase(known);
+    }
+    if (!record.value && !layout_.has_grown) return true;
+    if (bytes_ + bytes_of(key, value) <= kMaxBytes) {
+        bytes_ += bytes_of(key, value);
+        values_.emplace(key, std::move(value));
+    } else if (!stall_) {
+        stall_ = {
+            now_ms,
+            "the last values exceed 32 MB, so a new subscriber lacks some; choose fewer with the entry's keys, or "
+            "delete keys, compact the topic and restart the node"};
+    }
+    return true;
+}
+
+std::optional<LastValues::Found> LastValues::find(std::string_view prefix,
+                                                  const std::optional<std::string>& after) const {
+    const auto matches = [prefix](const Value& value) {
+        return value.message && as_text(value.message->frame(0)).starts_with(prefix);
+    };
+    const bool is_before_prefix = !after || *after < prefix;
+    // With a key_delimiter, the first frame goes on behind the key.
+    for (std::size_t size = 0; is_before_prefix && size < prefix.size(); ++size) {
+        const auto found = values_.find(prefix.substr(0, size));
+        if (found != values_.end() && (!after || *after < found->first) && matches(found->second))
+            return Found{found->first, &*found->second.message};
+    }
+    auto each = is_before_prefix ? values_.lower_bound(prefix) : values_.upper_bound(*after);
+    for (; each != values_.end() && each->first.starts_with(prefix); ++each) {
+        if (matches(each->second)) return Found{each->first, &*each->second.message};
+    }
+    return std::nullopt;
+}
+
+}  // namespace sedge::gateway
