@@ -1,6 +1,7 @@
 #include "node/gateway/zmq_plain/bridge.h"
 
 #include "node/gateway/zmq_plain/input_bridge.h"
+#include "node/gateway/zmq_plain/job_bridge.h"
 #include "node/gateway/zmq_plain/pub_bridge.h"
 #include "node/gateway/zmq_plain/push_bridge.h"
 
@@ -13,6 +14,7 @@ std::unique_ptr<Bridge> make_bridge(const ZmqEntry& entry, std::string_view node
     if (!entry.has_group()) return std::make_unique<PubBridge>(channel, socket, entry);
     const GroupMembership::Options group{
         group_of(entry, node_name), member_of(entry, node_name), entry.topic, {entry.keys}};
+    if (entry.has_workers()) return std::make_unique<JobBridge>(channel, socket, entry, group, id);
     auto bridge =
         std::make_unique<PushBridge>(channel, socket, group, entry.starts_at_end ? StartAt::end : StartAt::beginning);
     if (entry.socket == SocketKind::pub) bridge->serve_one_subscriber();

@@ -1,0 +1,107 @@
+#include "node/gateway/zmq_plain/failed_jobs.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "schema/util/printable.h"
+
+namespace sedge::gateway {
+namespace {
+
+constexpr std::size_t kMaxCountedJobs = 20'000;
+
+}  // namespace
+
+std::string name_of(const JobQueue::Job& job, std::string_view topic) {
+    return "the job at offset " + std::to_string(job.ticket.offset.value) + " of " + std::string(topic) + "/" +
+           std::to_string(job.ticket.partition.value) +
+           (job.has_key ? " with the key '" + printable(excerpt(as_text(job.stored.key))) + "'" : "");
+}
+
+FailedJobs::FailedJobs(RequestChannel& channel, JobQueue& queue, Options options, OnBuried on_buried)
+    : queue_(queue), options_(std::move(options)), on_buried_(std::move(on_buried)) {
+    if (options_.dead_letter.empty()) return;
+    producer_.emplace(channel, ProducerSession::Options{options_.dead_letter, options_.producer_id},
+                      [this](JobId id, const Status& outcome) {
+                          outcome.ok() ? on_buried_(id)
+                                       : hold(id, "the dead-letter topic rejects it: " + outcome.message);
+                      });
+}
+
+// --- Attempts ---
+
+FailedJobs::Place FailedJobs::place_of(const JobQueue::Job& job) {
+    return {job.ticket.partition, job.ticket.offset, job.stored.timestamp_ms};
+}
+
+FailedJobs::Attempts FailedJobs::attempts_of(const JobQueue::Job& job) const {
+    const auto found = attempts_.find(place_of(job));
+    return found == attempts_.end() ? Attempts{} : found->second;
+}
+
+// Other nodes may have finished the counted jobs.
+void FailedJobs::count_attempt(const JobQueue::Job& job, std::string_view cause) {
+    const std::uint32_t count = attempts_of(job).count;
+    if (count == 0 && attempts_.size() == kMaxCountedJobs) attempts_.erase(attempts_.begin());
+    attempts_[place_of(job)] = {count + 1, cause};
+}
+
+bool FailedJobs::may_try(const JobQueue::Job& job) const { return attempts_of(job).count <= options_.retries; }
+
+void FailedJobs::forget(const JobQueue::Job& job) { attempts_.erase(place_of(job)); }
+
+// --- After the last attempt ---
+
+void FailedJobs::give_up(std::uint64_t now_ms, JobId id) {
+    now_ms_ = now_ms;
+    producer_ ? unburied_.push_back(id) : hold(id, "give the entry a dead_letter topic");
+}
+
+void FailedJobs::hold(JobId id, const std::string& remedy) {
+    const JobQueue::Job& job = queue_.jobs().at(id);
+    const Attempts attempts = attempts_of(job);
+    held_[id] = {now_ms_, name_of(job, options_.topic) + " has failed " + std::to_string(attempts.count) +
+                              " time(s), last because " + std::string(attempts.last_cause) +
+                              ". It holds its key and the commit of the group '" + options_.group + "'; " + remedy};
+    queue_.fail(id);
+}
+
+void FailedJobs::bury(JobId id) {
+    const JobQueue::Job& job = queue_.jobs().at(id);
+    const Attempts attempts = attempts_of(job);
+    const std::array<std::pair<std::string_view, std::string>, 6> added{{
+        {"dead-letter.error", std::string(attempts.last_cause)},
+        {"dead-letter.topic", options_.topic},
+        {"dead-letter.partition", std::to_string(job.ticket.partition.value)},
+        {"dead-letter.offset", std::to_string(job.ticket.offset.value)},
+        {"dead-letter.group", options_.group},
+        {"dead-letter.attempts", std::to_string(attempts.count)},
+    }};
+    RecordView letter = job.record();
+    for (const auto& header : added) {
+        std::erase_if(letter.headers, [&](const RecordHeader& each) { return each.name == header.first; });
+        letter.headers.push_back({header.first, as_bytes(header.second)});
+    }
+    producer_->add(letter, {}, id);
+}
+
+std::uint64_t FailedJobs::poll(std::uint64_t now_ms) {
+    now_ms_ = now_ms;
+    while (!held_.empty() && !queue_.jobs().contains(held_.begin()->first)) held_.erase(held_.begin());
+    if (!producer_) return kNeverMs;
+    for (; !unburied_.empty() && producer_->has_capacity(); unburied_.pop_front()) bury(unburied_.front());
+    return producer_->poll(now_ms);
+}
+
+void FailedJobs::on_access_changed() {
+    if (producer_) producer_->check_settings();
+}
+
+std::optional<Stall> FailedJobs::stall() const {
+    std::optional<Stall> oldest = producer_ ? producer_->stall() : std::nullopt;
+    if (!held_.empty()) keep_oldest(oldest, held_.begin()->second);
+    return oldest;
+}
+
+}  // namespace sedge::gateway

@@ -1,0 +1,206 @@
+#include "node/gateway/zmq_plain/job_bridge.h"
+
+#include <set>
+
+#include "tests/unit/gateway/bridged_mesh.h"
+
+namespace sedge::gateway {
+namespace {
+
+ZmqEntry entry_for_workers(SocketKind kind = SocketKind::rep) {
+    ZmqEntry entry;
+    entry.socket = kind;
+    entry.group = "g";
+    return entry;
+}
+
+// A REQ socket.
+class Asker {
+  public:
+    Asker(BridgedMesh& world, FakeSocket& socket) : world_(world), socket_(socket), peer_(socket.connect()) { ask(); }
+
+    void ask() { socket_.offer({"", "next"}, peer_); }
+    // Its value, or nothing.
+    std::string take() {
+        const std::vector<Frames> jobs = socket_.take(peer_);
+        REQUIRE(jobs.size() <= 1);
+        return jobs.empty() ? "" : jobs.front().back();
+    }
+    std::string await(std::uint64_t limit_ms = 1'000) {
+        std::string job;
+        world_.until([&] { return !(job = take()).empty(); }, limit_ms);
+        return job;
+    }
+    std::string next() { return ask(), await(); }
+    void end() { socket_.disconnect(peer_); }
+    PeerId peer() const { return peer_; }
+
+  private:
+    BridgedMesh& world_;
+    FakeSocket& socket_;
+    PeerId peer_;
+};
+
+std::string trouble_of(const BridgedMesh::Gateway& gateway) {
+    return gateway.bridge->status().stall.value_or(Stall{}).cause;
+}
+
+TEST_CASE("jobs of one key run one after the other while others go on", "[jobs]") {
+    BridgedMesh world(1);
+    world.create_topic(1);
+    world.produce("a", "a1");
+    world.produce("a", "a2");
+    world.produce("b", "b1");
+    world.produce(std::nullopt, "none1");
+    world.produce(std::nullopt, "none2");
+    auto& rep = world.add(entry_for_workers());
+    Asker slow(world, rep.socket), fast(world, rep.socket);
+    CHECK(slow.await() == "a1");
+    CHECK(fast.await() == "b1");
+    CHECK(fast.next() == "none1");
+    CHECK(fast.next() == "none2");
+    CHECK(fast.next().empty());
+    CHECK(world.committed() == 0);
+    world.pass(JobBridge::kLongJobMs);
+    CHECK_THAT(trouble_of(rep), Catch::Contains("offset 0 of t/0 with the key 'a'"));
+    slow.end();
+    CHECK(fast.await() == "a1");
+    CHECK(fast.next() == "a2");
+    CHECK(fast.next().empty());
+    CHECK(world.committed() == 5);
+    CHECK(trouble_of(rep).empty());
+}
+
+TEST_CASE("a job that ends each worker becomes a dead letter, or holds its key", "[jobs]") {
+    BridgedMesh world(1);
+    world.create_topic(1);
+    world.ask(CreateTopicRequest{"failed", 1, 1, {}});
+    world.produce("a", "bad");
+    world.produce("a", "behind");
+    world.produce("b", "other");
+    ZmqEntry entry = entry_for_workers();
+    entry.retries = 1;
+    entry.dead_letter = GENERATE("failed", "");
+    const std::uint64_t restart_ms = GENERATE(1U, 5'000U);
+    auto& rep = world.add(entry);
+    for (int attempt = 0; attempt < 2; ++attempt) {
+        Asker worker(world, rep.socket);
+        REQUIRE(worker.await() == "bad");
+        worker.end();
+        world.pass(restart_ms);
+    }
+    Asker worker(world, rep.socket);
+    const std::set<std::string> jobs{worker.await(), worker.next(), worker.next()};
+    if (entry.dead_letter.empty()) {
+        CHECK(jobs == std::set<std::string>{"other", ""});
+        CHECK_THAT(trouble_of(rep), Catch::Contains("has failed 2 time(s)"));
+        CHECK(world.committed() == 0);
+        return;
+    }
+    CHECK(jobs == std::set<std::string>{"behind", "other", ""});
+    CHECK(world.committed() == 3);
+    const std::vector<PlainRecord> letters = world.records_of("failed");
+    REQUIRE(letters.size() == 1);
+    CHECK(as_text(letters.front().value.value()) == "bad");
+}
+
+TEST_CASE("a REP worker finishes only the job that it answers, and is cut off when it is late", "[jobs]") {
+    BridgedMesh world(1);
+    world.create_topic(1);
+    world.produce("a", "1");
+    ZmqEntry entry = entry_for_workers(SocketKind::req);
+    entry.job_timeout_ms = 3'000;
+    FakeSocket& socket = world.add(entry).socket;
+    const PeerId first = socket.connect();
+    world.pass(1'000);
+    const Frames job = socket.take(first).at(0);
+    REQUIRE(world.until([&] { return socket.cut_offs.contains(first); }, 3'000));
+    const PeerId second = socket.connect();
+    world.pass(100);
+    const Frames again = socket.take(second).at(0);
+    CHECK(Frames(again.begin() + 1, again.end()) == Frames{"", "a", "1"});
+    socket.offer({job.front(), "", "done"}, second);
+    world.pass(500);
+    CHECK(world.committed() == 0);
+    socket.offer({again.front(), "", "done"}, second);
+    world.pass(500);
+    CHECK(world.committed() == 1);
+}
+
+TEST_CASE("a partition changes its node only after its started jobs, however long they take", "[jobs]") {
+    constexpr std::size_t kKeys = 8, kJobs = 3 * kKeys;
+    BridgedMesh world(3);
+    world.create_topic(2);
+    for (std::size_t i = 0; i < kJobs; ++i) world.produce(std::to_string(i / 3), std::to_string(i));
+    FakeSocket& first = world.add(entry_for_workers(), 0).socket;
+    FakeSocket& second = world.add(entry_for_workers(), 1).socket;
+    std::deque<Asker> workers;
+    std::multiset<std::string> jobs;
+    for (std::size_t i = 0; i < kKeys; ++i) jobs.insert(workers.emplace_back(world, first).await(5'000));
+    workers.emplace_back(world, second);
+    CHECK(workers.back().await(3 * limits::kDefaultSessionMs).empty());
+    for (std::size_t i = 0; i < kKeys; ++i) workers[i].ask();
+    world.until(
+        [&] {
+            for (Asker& each : workers) {
+                if (const std::string job = each.take(); !job.empty()) jobs.insert(job), each.ask();
+            }
+            return false;
+        },
+        5'000);
+    CHECK(jobs.size() == kJobs);
+    CHECK(std::set(jobs.begin(), jobs.end()).size() == kJobs);
+    CHECK(world.committed() == kJobs);
+    for (std::size_t i = 0; i < kKeys; ++i) world.produce(std::to_string(i), "new");
+    CHECK(workers.back().await() == "new");
+}
+
+TEST_CASE("under faults every job is finished or a dead letter, and no key runs twice at once", "[jobs]") {
+    constexpr std::size_t kJobs = 150, kKeys = 6;
+    node::Random random(GENERATE(range<std::uint64_t>(1, 9)));
+    BridgedMesh world(3);
+    world.create_topic(2);
+    world.ask(CreateTopicRequest{"failed", 1, 3, {}});
+    for (std::size_t i = 0; i < kJobs; ++i) world.produce(std::to_string(i % kKeys), std::to_string(i));
+    ZmqEntry entry = entry_for_workers();
+    entry.retries = 1;
+    entry.dead_letter = "failed";
+    BridgedMesh::Gateway* rep = &world.add(entry);
+    std::list<std::pair<Asker, std::string>> workers;
+    std::set<std::string> done;
+    const auto work = [&](bool has_faults) {
+        if (workers.size() < 4 && random.below(50) == 0) workers.emplace_back(Asker(world, rep->socket), "");
+        std::set<std::size_t> keys;
+        workers.remove_if([&](auto& each) {
+            auto& [worker, job] = each;
+            if (job.empty()) job = worker.take();
+            if (job.empty()) return false;
+            REQUIRE(keys.insert(std::stoul(job) % kKeys).second);
+            if (random.below(80) != 0) return false;
+            if (has_faults && random.below(5) == 0) return worker.end(), true;
+            done.insert(std::exchange(job, ""));
+            return worker.ask(), false;
+        });
+        world.step();
+    };
+    for (int ms = 0; ms < 5'000; ++ms) {
+        world.disturb(random);
+        work(true);
+        if (random.below(2'000) != 0) continue;
+        workers.clear();
+        world.remove_all();
+        world.mesh.kill(0, true);
+        world.mesh.start(0);
+        rep = &world.add(entry);
+    }
+    world.heal();
+    for (int round = 0; round < 60 && world.committed() < kJobs; ++round) {
+        for (int ms = 0; ms < 1'000; ++ms) work(false);
+    }
+    CHECK(world.committed() == kJobs);
+    for (const PlainRecord& each : world.records_of("failed")) done.emplace(as_text(each.value.value()));
+    CHECK(done.size() == kJobs);
+}
+
+}  // namespace
+}  // namespace sedge::gateway
