@@ -1,0 +1,92 @@
+#include "schema/util/to_size.h"
+#include "tests/unit/gateway/bridged_mesh.h"
+
+namespace sedge::gateway {
+namespace {
+
+BridgedMesh::Gateway& add_publisher(BridgedMesh& world, const std::string& group) {
+    ZmqEntry entry;
+    entry.socket = SocketKind::pub;
+    entry.group = group;
+    entry.sends_last_values = group.empty();
+    return world.add(entry);
+}
+
+PeerId add_subscriber(FakeSocket& socket, const Frames& prefixes) {
+    const PeerId peer = socket.connect();
+    for (const std::string& each : prefixes) socket.offer({"\1" + each}, peer);
+    return peer;
+}
+
+std::vector<Frames> messages_for(BridgedMesh& world, FakeSocket& socket, PeerId peer) {
+    world.until([&] { return socket.deliver(peer), false; }, 1'000);
+    return std::exchange(socket.delivered, {});
+}
+
+TEST_CASE("a group waits for a subscription, and serves one subscriber", "[late_subscribers]") {
+    BridgedMesh world(1);
+    world.create_topic(1);
+    world.produce("a", "1");
+    auto& pub = add_publisher(world, "g");
+    const PeerId first = pub.socket.connect();
+    CHECK(messages_for(world, pub.socket, first).empty());
+    pub.socket.offer({"\1b"}, first);
+    CHECK(messages_for(world, pub.socket, first) == std::vector<Frames>{{"a", "1"}});
+    const PeerId second = add_subscriber(pub.socket, {""});
+    world.produce("a", "2");
+    world.produce("a", "3");
+    CHECK(messages_for(world, pub.socket, second).empty());
+    CHECK(pub.bridge->status().stall);
+    pub.socket.disconnect(first);
+    CHECK(messages_for(world, pub.socket, second) == std::vector<Frames>{{"a", "2"}, {"a", "3"}});
+    CHECK(world.committed() == 3);
+}
+
+TEST_CASE("last values come once, by the first frame, and from a key's newest partition", "[late_subscribers]") {
+    BridgedMesh world(1);
+    world.create_topic(1);
+    ZmqEntry input;
+    input.key_delimiter = " ";
+    FakeSocket& pull = world.add(input).socket;
+    for (const char* value : {"old", "new"}) {
+        for (const char* key : {"a", "ab", "abc", "b", "c", "d"}) pull.offer({key + std::string(" ") + value});
+        world.pass(100);
+        world.ask(AlterTopicRequest{kTopic, {{"partitions", "5"}}});
+        world.pass(100);
+    }
+    FakeSocket& pub = add_publisher(world, "").socket;
+    CHECK(messages_for(world, pub, add_subscriber(pub, {"ab ", "a", "c x"})) ==
+          std::vector<Frames>{{"ab new"}, {"a new"}, {"abc new"}});
+    for (const Frames& each : messages_for(world, pub, add_subscriber(pub, {""})))
+        CHECK_THAT(each.front(), Catch::EndsWith("new"));
+}
+
+TEST_CASE("a slow subscriber gets each key's value and then every change", "[late_subscribers]") {
+    constexpr std::size_t kKeys = 200;
+    node::Random random(GENERATE(1U, 2U, 3U));
+    BridgedMesh world(1);
+    world.create_topic(2);
+    std::vector<int> written(kKeys), seen(kKeys);
+    const auto write = [&](std::size_t key) {
+        world.produce(std::to_string(key), std::to_string(++written[key]) + std::string(10'000, ' '));
+    };
+    for (std::size_t key = 0; key < kKeys; ++key) write(key);
+    FakeSocket& pub = add_publisher(world, "").socket;
+    const PeerId peer = add_subscriber(pub, {"1", ""});
+    const auto read = [&](std::size_t most) {
+        for (const Frames& each : pub.take(peer, most)) {
+            int& last = seen.at(std::stoul(each.front()));
+            if (last != 0) REQUIRE(std::stoi(each.back()) == last + 1);
+            last = std::stoi(each.back());
+        }
+        return seen == written;
+    };
+    for (int round = 0; round < 400; ++round) {
+        write(to_size(random.below(kKeys)));
+        read(to_size(random.below(4)));
+    }
+    CHECK(world.until([&] { return read(SIZE_MAX); }));
+}
+
+}  // namespace
+}  // namespace sedge::gateway
