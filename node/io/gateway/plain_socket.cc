@@ -204,6 +204,7 @@ std::optional<gateway::ReceivedMessage> PlainSocket::receive() {
         for (const zmq::message_t& each : frames_)
             bytes += frame_views_.emplace_back(each.data<std::byte>(), each.size()).size();
         if (has_budgeted_input(entry_)) gate_.on_taken(number, bytes, frames_.size(), peer.is_encrypted);
+        if (peer.delivered_frames) gate_.on_subscriptions(number, frames_.size());
         if (!peer.is_revoked) return gateway::ReceivedMessage{number, frame_views_, peer.user};
     }
 }

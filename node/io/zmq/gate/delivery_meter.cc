@@ -58,8 +58,18 @@ void DeliveryMeter::on_output(ByteView bytes) {
     if (is_stopped_) return;
     scan_output(bytes);
     pumped_bytes_ += bytes.size();
-    // Under CURVE a PONG looks like a message frame. Each frame from the peer may be a PING that has caused one.
-    const std::uint64_t pongs = output_.is_encrypted() ? input_.message_frames() : 0;
+    add_mark();
+}
+
+void DeliveryMeter::on_subscriptions(std::uint64_t frames) {
+    if (is_stopped_) return;
+    subscription_frames_ = std::min(subscription_frames_ + frames, input_.message_frames());
+    add_mark();
+}
+
+// Under CURVE a PONG looks like a message frame. Any other frame from the peer may be a PING that has caused one.
+void DeliveryMeter::add_mark() {
+    const std::uint64_t pongs = output_.is_encrypted() ? input_.message_frames() - subscription_frames_ : 0;
     if (output_.message_frames() <= pongs) return;
     marks_.push_back({pumped_bytes_, output_.message_frames() - pongs});
     schedule(kMinMeasureDelay);

@@ -29,6 +29,8 @@ class DeliveryMeter : public std::enable_shared_from_this<DeliveryMeter> {
     void on_greetings(ByteView received, ByteView sent);  // exchanged before the pumps started
     void on_input(ByteView bytes);
     void on_output(ByteView bytes);
+    // So many frames from the peer were subscriptions, and so no PINGs.
+    void on_subscriptions(std::uint64_t frames);
     // Takes the final count. Call it before `outer` is closed.
     void stop();
 
@@ -40,6 +42,7 @@ class DeliveryMeter : public std::enable_shared_from_this<DeliveryMeter> {
     };
 
     void scan_output(ByteView bytes);
+    void add_mark();
     void schedule(std::chrono::milliseconds delay);
     bool measure();
 
@@ -54,6 +57,7 @@ class DeliveryMeter : public std::enable_shared_from_this<DeliveryMeter> {
     std::size_t input_prefix_left_bytes_;
     std::size_t output_prefix_left_bytes_;
     std::uint64_t pumped_bytes_ = 0;
+    std::uint64_t subscription_frames_ = 0;
     std::deque<Mark> marks_;
     bool is_scheduled_ = false;
     bool is_stopped_ = false;

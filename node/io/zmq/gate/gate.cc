@@ -106,6 +106,10 @@ void Gate::on_lookalike_sent(ConnectionNumber connection) {
     network_.post([port = port_, connection] { port->on_lookalike_sent(connection); });
 }
 
+void Gate::on_subscriptions(ConnectionNumber connection, std::uint64_t frames) {
+    network_.post([port = port_, connection, frames] { port->on_subscriptions(connection, frames); });
+}
+
 void Gate::throttle(ConnectionNumber connection, UserThrottles throttles) {
     network_.post(
         [port = port_, connection, throttles = std::move(throttles)] { port->throttle(connection, throttles); });

@@ -71,6 +71,8 @@ class Gate {
     void exempt(ConnectionNumber connection);
     // See GateOptions::credits_heartbeats.
     void on_lookalike_sent(ConnectionNumber connection);
+    // With GateOptions::measures_delivery: the event loop has received a message of so many frames.
+    void on_subscriptions(ConnectionNumber connection, std::uint64_t frames);
     // The connection shares these byte rates from now on.
     void throttle(ConnectionNumber connection, UserThrottles throttles);
     // The connection was removed from the zmq socket.

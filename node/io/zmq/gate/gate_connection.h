@@ -55,6 +55,8 @@ class GateConnection : public std::enable_shared_from_this<GateConnection> {
     void greet(const GateOptions& options);
     // Before attach(): starts a DeliveryMeter, and returns its count.
     std::shared_ptr<const std::atomic<std::uint64_t>> measure_delivery(std::function<void()> on_progress);
+    // Requires measure_delivery().
+    void on_subscriptions(std::uint64_t frames) { meter_->on_subscriptions(frames); }
     // Before attach(): the connection writes the frames that are lent to the result.
     std::shared_ptr<LentFrames> take_lent_frames() { return lent_frames_ = std::make_shared<LentFrames>(); }
     // Starts relaying.

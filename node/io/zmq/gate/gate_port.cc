@@ -110,6 +110,11 @@ void GatePort::cut_off_if_not_reading(ConnectionNumber number) {
         cut_off(number, "the peer does not read its responses, and other clients wait for their memory");
 }
 
+void GatePort::on_subscriptions(ConnectionNumber number, std::uint64_t frames) {
+    if (const auto found = entries_.find(number); found != entries_.end())
+        found->second.connection->on_subscriptions(frames);
+}
+
 void GatePort::hang_up(ConnectionNumber number) {
     const auto found = entries_.find(number);
     if (found != entries_.end() && !std::exchange(found->second.is_cut_off, true)) found->second.connection->cut_off();

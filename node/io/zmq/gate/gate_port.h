@@ -41,6 +41,7 @@ class GatePort final : public GateConnection::Owner, public std::enable_shared_f
     void hang_up(ConnectionNumber number);
     void exempt(ConnectionNumber number);
     void on_lookalike_sent(ConnectionNumber number);
+    void on_subscriptions(ConnectionNumber number, std::uint64_t frames);
     void throttle(ConnectionNumber number, const UserThrottles& throttles);
     void on_dropped(ConnectionNumber number);
     void hold(ConnectionNumber number, std::uint64_t large_frames, std::shared_ptr<void> receipt);
