@@ -46,10 +46,9 @@ void PendingReplies::send_replies() {
 
 void PendingReplies::send_reply(const Waiting& request) {
     assert(request.outcome);
-    socket_.send(request.peer,
-                 request.outcome->ok()
-                     ? message_of(request.envelope, std::array{as_bytes(stored_reply_)})
-                     : message_of(request.envelope, std::array{as_bytes("ERROR"), as_bytes(request.outcome->message)}));
+    // One frame: a REQ socket whose program reads only one could not send again.
+    const std::string reply = request.outcome->ok() ? stored_reply_ : "ERROR " + request.outcome->message;
+    socket_.send(request.peer, message_of(request.envelope, std::array{as_bytes(reply)}));
 }
 
 void PendingReplies::limit_unread(PeerId peer) {

@@ -74,7 +74,7 @@ Status set_entry_key_delimiter(ZmqEntry& entry, const std::string& text) {
 
 Status set_entry_reply(ZmqEntry& entry, const std::string& text) {
     entry.reply = text;
-    if (text == "ERROR") return invalid_config("is the first frame of a refusal; choose another");
+    if (text.starts_with("ERROR")) return invalid_config("begins like a refusal; choose another");
     return text.size() <= kMaxReplyBytes ? Status{}
                                          : invalid_config("has more than " + std::to_string(kMaxReplyBytes) + " bytes");
 }

@@ -39,7 +39,7 @@ def test_an_answered_request_outlasts_a_kill(new_node, sockets):
     (endpoint,) = serve(node, {"socket": "rep in", "reply": "stored"})
     camera = sockets.open(zmq.REQ, endpoint)
     camera.send(bytes(2 << 20))
-    assert camera.recv_multipart()[0] == b"ERROR"
+    assert camera.recv().startswith(b"ERROR ")
     camera.send_multipart([b"gate", b"image"])
     assert camera.recv_multipart() == [b"stored"]
     dealer = sockets.open(zmq.DEALER, endpoint)
@@ -119,12 +119,13 @@ def test_the_node_connects_to_a_rep_worker(new_node, sockets):
         wait_until(lambda: committed(client, "g") == 100, "all jobs are committed")
 
 
-def test_a_subscriber_with_a_group_resumes(new_node, sockets):
-    node = new_node()
+@pytest.mark.parametrize("is_secured", [False, True], ids=["plain", "curve"])
+def test_a_subscriber_with_a_group_resumes(new_node, keys, sockets, is_secured):
+    node = new_node(keys=keys if is_secured else None)
     (endpoint,) = serve(node, {"socket": "pub", "group": "g"})
     for done in (2, 4):
         produce(node, f"a={done - 1}", f"b={done}")
-        with sockets.open(zmq.SUB, endpoint, subscribe=b"b") as subscriber, Client(node) as client:
+        with sockets.open(zmq.SUB, endpoint, keys=node.keys, subscribe=b"b") as subscriber, Client(node) as client:
             assert subscriber.recv_multipart() == [b"b", b"%d" % done]
             wait_until(lambda done=done: committed(client, "g") == done, "the commit")
         assert node.stop() == 0

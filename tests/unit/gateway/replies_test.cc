@@ -39,8 +39,8 @@ TEST_CASE("replies keep their envelopes and their order, and a refusal names its
     const std::vector<Frames> replies = await_replies(world, socket, sender, 5 * requests.size());
     for (std::size_t i = 0; i < replies.size(); ++i) {
         const std::string& cause = requests[i % requests.size()].second;
-        Frames expected{std::to_string(i), "", cause.empty() ? "OK" : "ERROR"};
-        if (!cause.empty()) CHECK_THAT(expected.emplace_back(replies[i].back()), Catch::Contains(cause));
+        Frames expected{std::to_string(i), "", cause.empty() ? "OK" : replies[i].back()};
+        if (!cause.empty()) CHECK_THAT(expected.back(), Catch::StartsWith("ERROR ") && Catch::Contains(cause));
         CHECK(replies[i] == expected);
     }
 }
