@@ -22,6 +22,16 @@ std::size_t LastValues::bytes_of(std::string_view key, const Value& value) {
     return kValueBytes + key.size() + (value.message ? value.message->size_bytes() : 0);
 }
 
+// A new record may show a growth before the layout does: it then lies where no known number of partitions puts it.
+bool LastValues::replaces(ByteView key, const KeySighting& one, const KeySighting& other) const {
+    if (one.partition == other.partition) return true;
+    const PartitionHistory& counts = layout_.partition_counts;
+    const bool is_past_known = !layout_.has_grown || counts.size() > 1;
+    const bool is_stray = is_stray_key(key, counts, one.partition);
+    if (is_live_ && is_past_known && is_stray != is_stray_key(key, counts, other.partition)) return is_stray;
+    return is_later_sighting(key, counts, own_mesh_, one, other);
+}
+
 bool LastValues::add(std::uint64_t now_ms, const ConsumedRecord& consumed, const std::optional<RecordOrigin>& origin,
                      const OutgoingMessage& message) {
     const RecordView& record = consumed.record;
@@ -30,22 +40,21 @@ bool LastValues::add(std::uint64_t now_ms, const ConsumedRecord& consumed, const
     Value value{sighting_of(consumed.ticket.partition, record, origin),
                 record.value ? std::optional(message) : std::nullopt};
     if (const auto known = values_.find(key); known != values_.end()) {
-        const KeySighting& last = known->second.sighting;
-        if (last.partition != value.sighting.partition &&
-            !is_later_sighting(*record.key, layout_.partition_counts, own_mesh_, value.sighting, last))
-            return false;
+        if (!replaces(*record.key, value.sighting, known->second.sighting)) return false;
         bytes_ -= bytes_of(key, known->second);
         values_.erase(known);
     }
-    if (!record.value && !layout_.has_grown) return true;
+    if (!record.value && !layout_.has_grown &&
+        !is_stray_key(*record.key, layout_.partition_counts, value.sighting.partition))
+        return true;
     if (bytes_ + bytes_of(key, value) <= kMaxBytes) {
         bytes_ += bytes_of(key, value);
         values_.emplace(key, std::move(value));
     } else if (!stall_) {
-        stall_ = {
-            now_ms,
-            "the last values exceed 32 MB, so a new subscriber lacks some; choose fewer with the entry's keys, or "
-            "delete keys, compact the topic and restart the node"};
+        stall_ = {now_ms,
+                  "the last values have exceeded 32 MB, so a new subscriber may lack some; choose fewer with the "
+                  "entry's keys, or "
+                  "delete keys, compact the topic and restart the node"};
     }
     return true;
 }

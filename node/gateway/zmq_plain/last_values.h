@@ -26,6 +26,9 @@ class LastValues {
     explicit LastValues(RequestChannel& channel);
 
     void on_topic(const TopicLayout& layout);
+    // The topic has been read to its end once.
+    void on_live() { is_live_ = true; }
+    bool is_live() const { return is_live_; }
     // Takes each partition's records in their order. False if a record in another partition has replaced this one.
     bool add(std::uint64_t now_ms, const ConsumedRecord& consumed, const std::optional<RecordOrigin>& origin,
              const OutgoingMessage& message);
@@ -42,6 +45,7 @@ class LastValues {
     using Values = std::map<std::string, Value, std::less<>>;
 
     static std::size_t bytes_of(std::string_view key, const Value& value);
+    bool replaces(ByteView key, const KeySighting& one, const KeySighting& other) const;
 
     RequestChannel::Call hello_;
     std::uint64_t own_mesh_ = 0;
@@ -49,6 +53,7 @@ class LastValues {
     Values values_;
     std::size_t bytes_ = 0;
     std::optional<Stall> stall_;
+    bool is_live_ = false;
 };
 
 }  // namespace sedge::gateway

@@ -28,10 +28,10 @@ PubBridge::PubBridge(RequestChannel& channel, PeerSocket& socket, const ZmqEntry
 
 std::uint64_t PubBridge::poll(std::uint64_t now_ms, std::uint64_t /*wall_ms*/) {
     const bool has_more = last_values_ && subscriptions_.receive(socket_);
-    const bool has_fetched_topic = last_values_ && !has_read_topic_ && consumer_.has_reached_ends();
+    const bool has_fetched_topic = last_values_ && !last_values_->is_live() && consumer_.has_reached_ends();
     std::uint64_t next_ms = publish_available(now_ms);
-    if (has_fetched_topic && next_ms == kNeverMs) has_read_topic_ = true;
-    if (has_read_topic_) next_ms = std::min(next_ms, send_last_values(now_ms));
+    if (has_fetched_topic && next_ms == kNeverMs) last_values_->on_live();
+    if (last_values_ && last_values_->is_live()) next_ms = std::min(next_ms, send_last_values(now_ms));
     return std::min(has_more ? now_ms : next_ms, consumer_.poll(now_ms));
 }
 
@@ -45,8 +45,9 @@ std::uint64_t PubBridge::publish_available(std::uint64_t now_ms) {
         if (!queues_.empty() || last_values_) {
             const OutgoingMessage message = message_of({}, consumed->record);
             bytes += message.size_bytes();
-            if (!last_values_ || (last_values_->add(now_ms, *consumed, consumer_.origin(), message) && has_read_topic_))
-                publish(message, consumed->record.key);
+            if (!last_values_ ||
+                (last_values_->add(now_ms, *consumed, consumer_.origin(), message) && last_values_->is_live()))
+                publish(message, consumed->record);
         }
         consumer_.acknowledge(consumed->ticket);
     }
@@ -76,13 +77,13 @@ bool PubBridge::should_wait(std::uint64_t now_ms) {
 }
 
 // All queues are judged before any of them grows, so that equally fast subscribers get the same messages.
-void PubBridge::publish(const OutgoingMessage& message, std::optional<ByteView> key) {
+void PubBridge::publish(const OutgoingMessage& message, const RecordView& record) {
     std::size_t added_bytes = 0;
     for (Queue& queue : queues_) {
-        if (last_values_ && !subscriptions_.wants_change(queue.peer, key, message)) continue;
+        if (last_values_ && !subscriptions_.wants_change(queue.peer, record, message)) continue;
         if (!has_capacity(queue)) {
             ++overflowed_messages_;
-            if (last_values_) subscriptions_.start_over(queue.peer);
+            if (last_values_) subscriptions_.on_missed(queue.peer, record, message);
         } else if (socket_.send(queue.peer, message)) {
             queue.bytes += message.cost_bytes();
             added_bytes += message.cost_bytes();
@@ -98,8 +99,8 @@ std::uint64_t PubBridge::send_last_values(std::uint64_t now_ms) {
     for (Queue& queue : queues_) {
         while (subscriptions_.awaits_values(queue.peer) && queue.bytes < kLastValuesQueueBytes && has_capacity(queue) &&
                sent < kMaxRecordsPerPoll) {
-            const OutgoingMessage* message = subscriptions_.take_value(queue.peer, *last_values_);
-            if (message == nullptr) break;
+            const std::optional<OutgoingMessage> message = subscriptions_.take_value(queue.peer, *last_values_);
+            if (!message) break;
             socket_.send(queue.peer, *message);
             queue.bytes += message->cost_bytes();
             queued_bytes_ += message->cost_bytes();

@@ -39,13 +39,12 @@ class PubBridge final : public Bridge {
     void measure_queues();
     bool has_capacity(const Queue& queue) const;
     bool should_wait(std::uint64_t now_ms);
-    void publish(const OutgoingMessage& message, std::optional<ByteView> key);
+    void publish(const OutgoingMessage& message, const RecordView& record);
     std::uint64_t send_last_values(std::uint64_t now_ms);
 
     PeerSocket& socket_;
     std::optional<LastValues> last_values_;
     Subscriptions subscriptions_;  // only with those
-    bool has_read_topic_ = false;  // to its end, once
     ConsumerSession consumer_;
     std::vector<Queue> queues_;
     std::size_t queued_bytes_ = 0;

@@ -6,6 +6,12 @@
 #include "node/gateway/zmq_plain/bridge.h"
 
 namespace sedge::gateway {
+namespace {
+
+// The cost of the deletions that are kept for one subscriber.
+constexpr std::size_t kMaxMissedDeletionBytes = 1U << 20;
+
+}  // namespace
 
 bool Subscriptions::receive(PeerSocket& socket) {
     std::size_t messages = 0;
@@ -24,34 +30,30 @@ bool Subscriptions::receive(PeerSocket& socket) {
     return messages == kMaxRecordsPerPoll;
 }
 
-// ZMTP: the byte 1 subscribes to the rest of the frame, and 0 cancels that.
+// ZMTP: the byte 1 subscribes to the rest of the frame, and 0 cancels that. A proxy repeats a subscription for each
+// of its own subscribers, so each one brings the last values.
 void Subscriptions::on_message(PeerId peer, std::string_view frame) {
     if (!frame.starts_with('\0') && !frame.starts_with('\1')) return;
     Peer& own = peers_[peer];
     const std::string prefix(frame.substr(1));
-    const auto fresh = std::ranges::find(own.fresh, prefix);
+    const bool is_being_served = !own.fresh.empty() && own.fresh.front() == prefix && own.last_key;
     if (frame.starts_with('\1')) {
-        if (fresh == own.fresh.end() && !own.served.contains(prefix)) own.fresh.push_back(prefix);
+        if (std::ranges::count(own.fresh, prefix) == (is_being_served ? 1 : 0)) own.fresh.push_back(prefix);
         return;
     }
     own.served.erase(prefix);
-    if (fresh == own.fresh.begin()) own.last_key.reset();
-    if (fresh != own.fresh.end()) own.fresh.erase(fresh);
+    std::erase(own.fresh, prefix);
+    if (is_being_served) own.last_key.reset();
 }
 
-bool Subscriptions::Peer::is_served(const OutgoingMessage& message) const {
-    const std::string_view first = as_text(message.frame(0));
-    return std::ranges::any_of(served, [first](const std::string& prefix) { return first.starts_with(prefix); });
-}
-
-bool Subscriptions::wants_change(PeerId peer, std::optional<ByteView> key, const OutgoingMessage& message) const {
+bool Subscriptions::wants_change(PeerId peer, const RecordView& record, const OutgoingMessage& message) const {
     const auto found = peers_.find(peer);
     if (found == peers_.end()) return false;
     const Peer& own = found->second;
-    if (own.is_served(message)) return true;
     const auto matches = [&](const std::string& prefix) { return as_text(message.frame(0)).starts_with(prefix); };
-    if (!key) return std::ranges::any_of(own.fresh, matches);
-    return own.last_key && as_text(*key) <= *own.last_key && matches(own.fresh.front());
+    if (std::ranges::any_of(own.served, matches)) return true;
+    if (!record.key || !record.value) return std::ranges::any_of(own.fresh, matches);
+    return own.last_key && as_text(*record.key) <= *own.last_key && matches(own.fresh.front());
 }
 
 bool Subscriptions::awaits_values(PeerId peer) const {
@@ -59,26 +61,34 @@ bool Subscriptions::awaits_values(PeerId peer) const {
     return found != peers_.end() && !found->second.fresh.empty();
 }
 
-const OutgoingMessage* Subscriptions::take_value(PeerId peer, const LastValues& values) {
+std::optional<OutgoingMessage> Subscriptions::take_value(PeerId peer, const LastValues& values) {
     Peer& own = peers_.at(peer);
-    while (!own.fresh.empty()) {
+    if (!own.missed_deletions.empty()) {
+        OutgoingMessage deletion = std::move(own.missed_deletions.front());
+        own.missed_deletions.pop_front();
+        own.missed_bytes -= deletion.cost_bytes();
+        return deletion;
+    }
+    for (; !own.fresh.empty(); own.fresh.pop_front()) {
         if (const auto found = values.find(own.fresh.front(), own.last_key)) {
             own.last_key = found->key;
-            if (!own.is_served(*found->message)) return found->message;
-        } else {
-            own.served.insert(std::move(own.fresh.front()));
-            own.fresh.pop_front();
-            own.last_key.reset();
+            return *found->message;
         }
+        own.served.insert(std::move(own.fresh.front()));
+        own.last_key.reset();
     }
-    return nullptr;
+    return std::nullopt;
 }
 
-void Subscriptions::start_over(PeerId peer) {
+void Subscriptions::on_missed(PeerId peer, const RecordView& record, const OutgoingMessage& message) {
     Peer& own = peers_.at(peer);
-    own.fresh.insert(own.fresh.end(), own.served.begin(), own.served.end());
-    own.served.clear();
+    for (const std::string& prefix : std::exchange(own.served, {})) {
+        if (std::ranges::count(own.fresh, prefix) == 0) own.fresh.push_back(prefix);
+    }
     own.last_key.reset();
+    if (!record.key || record.value || own.missed_bytes + message.cost_bytes() > kMaxMissedDeletionBytes) return;
+    own.missed_deletions.push_back(message);
+    own.missed_bytes += message.cost_bytes();
 }
 
 }  // namespace sedge::gateway

@@ -42,7 +42,8 @@ TEST_CASE("a group waits for a subscription, and serves one subscriber", "[late_
     CHECK(world.committed() == 3);
 }
 
-TEST_CASE("last values come once, by the first frame, and from a key's newest partition", "[late_subscribers]") {
+TEST_CASE("last values come for each subscription, by the first frame, and from a key's newest partition",
+          "[late_subscribers]") {
     BridgedMesh world(1);
     world.create_topic(1);
     ZmqEntry input;
@@ -56,9 +57,44 @@ TEST_CASE("last values come once, by the first frame, and from a key's newest pa
     }
     FakeSocket& pub = add_publisher(world, "").socket;
     CHECK(messages_for(world, pub, add_subscriber(pub, {"ab ", "a", "c x"})) ==
-          std::vector<Frames>{{"ab new"}, {"a new"}, {"abc new"}});
+          std::vector<Frames>{{"ab new"}, {"a new"}, {"ab new"}, {"abc new"}});
     for (const Frames& each : messages_for(world, pub, add_subscriber(pub, {""})))
         CHECK_THAT(each.front(), Catch::EndsWith("new"));
+}
+
+TEST_CASE("no change is lost to a wrong clock right after a growth", "[late_subscribers]") {
+    constexpr std::size_t kKeys = 40;
+    BridgedMesh world(1);
+    world.create_topic(2);
+    for (std::size_t key = 0; key < kKeys; ++key) world.produce(std::to_string(key), "old");
+    FakeSocket& pub = add_publisher(world, "").socket;
+    const PeerId peer = add_subscriber(pub, {""});
+    REQUIRE(messages_for(world, pub, peer).size() == kKeys);
+    world.ask(AlterTopicRequest{kTopic, {{"partitions", "5"}}});
+    world.mesh.now.wall_ms -= 5'000;
+    for (std::size_t key = 0; key < kKeys; ++key) world.produce(std::to_string(key), "new");
+    world.pass(3'000);
+    CHECK(messages_for(world, pub, peer).size() == kKeys);
+    pub.offer({"\1"}, peer);
+    const std::vector<Frames> again = messages_for(world, pub, peer);
+    CHECK(std::ranges::count_if(again, [](const Frames& each) { return each.back() == "new"; }) == kKeys);
+}
+
+TEST_CASE("a subscriber whose queue is full still learns of a deletion", "[late_subscribers]") {
+    BridgedMesh world(1);
+    world.create_topic(1);
+    world.produce("gone", "1");
+    auto& pub = add_publisher(world, "");
+    const PeerId peer = add_subscriber(pub.socket, {""});
+    world.pass(100);
+    for (int i = 0; i < 20; ++i) world.produce("large", std::string(512U << 10, 'x'));
+    ProduceRequest deletion;
+    deletion.topic = kTopic;
+    deletion.key = as_bytes("gone");
+    world.ask(deletion);
+    world.pass(5'000);
+    REQUIRE(pub.bridge->status().overflowed.count > 0);
+    CHECK(std::ranges::count(messages_for(world, pub.socket, peer), Frames{"gone", ""}) == 1);
 }
 
 TEST_CASE("a slow subscriber gets each key's value and then every change", "[late_subscribers]") {
@@ -72,7 +108,7 @@ TEST_CASE("a slow subscriber gets each key's value and then every change", "[lat
     };
     for (std::size_t key = 0; key < kKeys; ++key) write(key);
     FakeSocket& pub = add_publisher(world, "").socket;
-    const PeerId peer = add_subscriber(pub, {"1", ""});
+    const PeerId peer = add_subscriber(pub, {"2", "1", "0", "3", "4", "5", "6", "7", "8", "9"});
     const auto read = [&](std::size_t most) {
         for (const Frames& each : pub.take(peer, most)) {
             int& last = seen.at(std::stoul(each.front()));
