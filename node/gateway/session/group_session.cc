@@ -16,12 +16,13 @@ constexpr std::uint64_t kHandoverMs = 2'000;
 
 GroupSession::GroupSession(RequestChannel& channel, GroupMembership::Options options, StartAt start)
     : consumer_(channel, {.topic = options.topic, .start = start, .filter = options.filter},
-                [this](const TopicLayout&) { on_topic(); }),
+                [this](const TopicLayout& layout) { on_topic(layout); }),
       membership_(channel, std::move(options)),
+      describe_call_(channel),
       commit_call_(channel) {}
 
 // Deleting a topic also deletes its committed offsets.
-void GroupSession::on_topic() {
+void GroupSession::on_topic(const TopicLayout& layout) {
     has_topic_ = true;
     has_committed_start_ = false;
     commit_call_.cancel();
@@ -29,6 +30,15 @@ void GroupSession::on_topic() {
     // The pending assignment may have the offsets of a deleted topic, so only the repeated one is adopted.
     if (handover_ && !handover_->is_leave) release_partitions();
     membership_.repeat_assignment();
+    describe_call_.start(DescribeGroupRequest{membership_.options().group},
+                         [this, partitions = layout.partitions](const Reply& reply) { on_group(reply, partitions); });
+}
+
+void GroupSession::on_group(const Reply& reply, std::uint32_t partitions) {
+    const auto* group = std::get_if<DescribeGroupResponse>(&reply.body);
+    if (group == nullptr) return;
+    const auto committed = std::ranges::count(group->offsets, membership_.options().topic, &CommittedOffset::topic);
+    if (std::cmp_greater_equal(committed, partitions)) has_committed_start_ = true;
 }
 
 void GroupSession::acknowledge(const RecordTicket& ticket) {
@@ -65,7 +75,7 @@ bool GroupSession::wants_membership() {
         const auto has_offset = [this](PartitionIndex each) { return committed_.contains(each); };
         has_committed_start_ = !assigned.empty() && std::ranges::all_of(assigned, has_offset);
     }
-    return is_active_ || !has_committed_start_;
+    return is_active_ || (!has_committed_start_ && !describe_call_.is_pending());
 }
 
 void GroupSession::begin_handover(std::uint64_t now_ms, bool is_leave) {

@@ -4,7 +4,8 @@
 //  - Only acknowledged positions are committed.
 //  - Before the session gives up a partition, it waits for the acknowledgements and commits them: a moment, or for
 //    as long as its owner prolongs that.
-//  - A new group commits its start positions at once, so that it misses no record while it is inactive.
+//  - A new group commits its start positions at once, so that it misses no record while it is inactive. An
+//    inactive session joins only for that, since it would take partitions from the others.
 #pragma once
 
 #include <cstdint>
@@ -55,7 +56,8 @@ class GroupSession {
         bool is_leave = false;
     };
 
-    void on_topic();
+    void on_topic(const TopicLayout& layout);
+    void on_group(const Reply& reply, std::uint32_t partitions);
     bool wants_membership();
     void begin_handover(std::uint64_t now_ms, bool is_leave);
     bool is_handover_done(std::uint64_t now_ms) const;
@@ -67,6 +69,7 @@ class GroupSession {
 
     ConsumerSession consumer_;
     GroupMembership membership_;
+    RequestChannel::Call describe_call_;
     RequestChannel::Call commit_call_;
     Retry commit_retry_;
     std::map<PartitionIndex, ReadPosition> committed_;

@@ -10,6 +10,7 @@ namespace sedge::gateway {
 namespace {
 
 constexpr std::size_t kMaxCountedJobs = 20'000;
+constexpr std::uint64_t kRejectedLetterPauseMs = 5'000;
 
 }  // namespace
 
@@ -23,10 +24,7 @@ FailedJobs::FailedJobs(RequestChannel& channel, JobQueue& queue, Options options
     : queue_(queue), options_(std::move(options)), on_buried_(std::move(on_buried)) {
     if (options_.dead_letter.empty()) return;
     producer_.emplace(channel, ProducerSession::Options{options_.dead_letter, options_.producer_id},
-                      [this](JobId id, const Status& outcome) {
-                          outcome.ok() ? on_buried_(id)
-                                       : hold(id, "the dead-letter topic rejects it: " + outcome.message);
-                      });
+                      [this](JobId id, const Status& outcome) { on_outcome(id, outcome); });
 }
 
 // --- Attempts ---
@@ -58,12 +56,20 @@ void FailedJobs::give_up(std::uint64_t now_ms, JobId id) {
     producer_ ? unburied_.push_back(id) : hold(id, "give the entry a dead_letter topic");
 }
 
+void FailedJobs::on_outcome(JobId id, const Status& outcome) {
+    if (outcome.ok()) return on_buried_(id);
+    hold(id, "the dead-letter topic rejects it: " + outcome.message);
+    rejected_.push_back(id);
+    retry_ms_ = std::min(retry_ms_, now_ms_ + kRejectedLetterPauseMs);
+}
+
 void FailedJobs::hold(JobId id, const std::string& remedy) {
     const JobQueue::Job& job = queue_.jobs().at(id);
     const Attempts attempts = attempts_of(job);
-    held_[id] = {now_ms_, name_of(job, options_.topic) + " has failed " + std::to_string(attempts.count) +
-                              " time(s), last because " + std::string(attempts.last_cause) +
-                              ". It holds its key and the commit of the group '" + options_.group + "'; " + remedy};
+    Stall& stall = held_.try_emplace(id, Stall{now_ms_, {}}).first->second;
+    stall = {stall.since_ms, name_of(job, options_.topic) + " has failed " + std::to_string(attempts.count) +
+                                 " time(s), last because " + std::string(attempts.last_cause) +
+                                 ". It holds its key and the commit of the group '" + options_.group + "'; " + remedy};
     queue_.fail(id);
 }
 
@@ -90,8 +96,16 @@ std::uint64_t FailedJobs::poll(std::uint64_t now_ms) {
     now_ms_ = now_ms;
     while (!held_.empty() && !queue_.jobs().contains(held_.begin()->first)) held_.erase(held_.begin());
     if (!producer_) return kNeverMs;
+    if (now_ms >= retry_ms_) {
+        retry_ms_ = kNeverMs;
+        for (const JobId id : std::exchange(rejected_, {})) {
+            if (!queue_.jobs().contains(id)) continue;
+            queue_.take_again(id);
+            unburied_.push_back(id);
+        }
+    }
     for (; !unburied_.empty() && producer_->has_capacity(); unburied_.pop_front()) bury(unburied_.front());
-    return producer_->poll(now_ms);
+    return std::min(retry_ms_, producer_->poll(now_ms));
 }
 
 void FailedJobs::on_access_changed() {

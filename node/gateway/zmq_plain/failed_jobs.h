@@ -55,6 +55,7 @@ class FailedJobs {
     static Place place_of(const JobQueue::Job& job);
     Attempts attempts_of(const JobQueue::Job& job) const;
     void bury(JobId id);
+    void on_outcome(JobId id, const Status& outcome);
     void hold(JobId id, const std::string& remedy);
 
     JobQueue& queue_;
@@ -64,7 +65,8 @@ class FailedJobs {
     std::map<Place, Attempts> attempts_;
     std::deque<JobId> unburied_;
     std::map<JobId, Stall> held_;
-    std::uint64_t now_ms_ = 0;
+    std::deque<JobId> rejected_;  // by the dead-letter topic, which may be changed to take them
+    std::uint64_t now_ms_ = 0, retry_ms_ = kNeverMs;
 };
 
 // "the job at offset 5 of jobs/0 with the key 'a'"

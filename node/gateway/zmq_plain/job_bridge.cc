@@ -25,8 +25,8 @@ std::uint64_t JobBridge::poll(std::uint64_t now_ms, std::uint64_t /*wall_ms*/) {
     end_late_jobs();
     follow_peers();
     has_more = start_jobs() || has_more;
-    const std::uint64_t next_ms = std::min({next_timeout_ms_, grace_.update(now_ms, !workers_.empty(), group_),
-                                            failures_.poll(now_ms), group_.poll(now_ms)});
+    const std::uint64_t next_ms = std::min(
+        {next_timeout_ms_, grace_.update(now_ms, has_workers(), group_), failures_.poll(now_ms), group_.poll(now_ms)});
     return has_more || assignment_version_ != group_.assignment_version() ? now_ms : next_ms;
 }
 
@@ -51,7 +51,8 @@ void JobBridge::on_message(const ReceivedMessage& message) {
     Worker& worker = workers_[message.peer];
     Envelope envelope = envelope_of(message.frames);
     // A REP worker that has reconnected may still answer a job of its former connection.
-    if (!do_workers_ask_ && (!worker.job || envelope != worker.envelope)) return;
+    if (!do_workers_ask_ && (worker.is_idle || envelope != worker.envelope || envelope.empty())) return;
+    worker.is_late = false;
     if (worker.is_idle) ++repeated_requests_;
     if (worker.job) {
         ++finished_jobs_;
@@ -83,8 +84,12 @@ void JobBridge::follow_peers() {
     std::erase_if(idle_, is_gone);
     for (const PeerId peer : known_peers_) {
         Worker& worker = workers_[peer];
-        if (!do_workers_ask_ && !worker.job) make_idle(peer, worker);
+        if (!do_workers_ask_ && !worker.job && !worker.is_late) make_idle(peer, worker);
     }
+}
+
+bool JobBridge::has_workers() const {
+    return std::ranges::any_of(workers_, [](const auto& each) { return !each.second.is_late; });
 }
 
 void JobBridge::on_lost(Worker& worker, std::string_view cause) {
@@ -106,7 +111,9 @@ void JobBridge::end_late_jobs() {
             continue;
         }
         on_lost(worker, "its worker has exceeded job_timeout");
-        socket_.cut_off(peer, "its job has exceeded job_timeout");
+        // A REP socket would reconnect while its program hangs, and pass for an idle worker.
+        worker.is_late = !do_workers_ask_;
+        if (do_workers_ask_) socket_.cut_off(peer, "its job has exceeded job_timeout");
     }
 }
 
@@ -124,7 +131,7 @@ void JobBridge::follow_assignment() {
 }
 
 bool JobBridge::has_jobs_to_hand_over() const {
-    if (!group_.is_handing_over() || is_stopping_ || workers_.empty() || !group_.may_read(now_ms_)) return false;
+    if (!group_.is_handing_over() || is_stopping_ || !has_workers() || !group_.may_read(now_ms_)) return false;
     using State = JobQueue::Job::State;
     return std::ranges::any_of(queue_.jobs(), [this](const auto& each) {
         const JobQueue::Job& job = each.second;
@@ -182,6 +189,10 @@ BridgeStatus JobBridge::status() const {
     status.stall = group_.stall();
     keep_oldest(status.stall, failures_.stall());
     for (const auto& [peer, worker] : workers_) {
+        if (worker.is_late)
+            keep_oldest(status.stall, Stall{worker.started_ms + timeout_ms_,
+                                            "a worker has exceeded job_timeout, and gets no job until it answers; "
+                                            "restart that worker"});
         if (!worker.job) continue;
         ++status.pending_records;
         if (timeout_ms_ != 0 || now_ms_ < worker.started_ms + kLongJobMs) continue;

@@ -42,6 +42,7 @@ class JobBridge final : public Bridge {
     struct Worker {
         Envelope envelope{};  // of a REQ worker's request, or of the job that a REP worker has got
         bool is_idle = false;
+        bool is_late = false;  // a REP worker whose job was taken away, and that has yet to answer it
         std::optional<JobId> job{};
         std::uint64_t started_ms = 0;
     };
@@ -54,6 +55,7 @@ class JobBridge final : public Bridge {
     void on_lost(Worker& worker, std::string_view cause);
     void end_late_jobs();
     void follow_assignment();
+    bool has_workers() const;
     bool has_jobs_to_hand_over() const;
     bool is_current(const JobQueue::Job& job) const { return group_.awaits_acknowledgement(job.ticket); }
     bool start_jobs();

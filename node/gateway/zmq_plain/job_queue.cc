@@ -52,6 +52,11 @@ JobId JobQueue::take() {
     return id;
 }
 
+void JobQueue::take_again(JobId id) {
+    assert(jobs_.at(id).state == Job::State::failed);
+    jobs_.at(id).state = Job::State::taken;
+}
+
 void JobQueue::put_back(JobId id) {
     assert(jobs_.at(id).state == Job::State::taken);
     make_ready(id);

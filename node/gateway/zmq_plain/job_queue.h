@@ -36,6 +36,8 @@ class JobQueue {
     bool has_ready() const { return !ready_.empty(); }
     // The oldest ready job. Requires one.
     JobId take();
+    // Requires a job that has failed.
+    void take_again(JobId id);
     // These require a job that is taken.
     void put_back(JobId id);
     void fail(JobId id);

@@ -104,27 +104,63 @@ TEST_CASE("a job that ends each worker becomes a dead letter, or holds its key",
     CHECK(as_text(letters.front().value.value()) == "bad");
 }
 
-TEST_CASE("a REP worker finishes only the job that it answers, and is cut off when it is late", "[jobs]") {
+TEST_CASE("a rejected dead letter is stored once its topic takes it", "[jobs]") {
+    BridgedMesh world(1);
+    world.create_topic(1);
+    world.ask(CreateTopicRequest{"failed", 1, 1, {{"max_batch_bytes", "1KB"}}});
+    world.produce("a", std::string(2'000, 'x'));
+    world.produce("a", "behind");
+    ZmqEntry entry = entry_for_workers();
+    entry.retries = 0;
+    entry.dead_letter = "failed";
+    entry.job_timeout_ms = 500;
+    auto& rep = world.add(entry);
+    const Asker hung(world, rep.socket);
+    Asker worker(world, rep.socket);
+    CHECK(worker.await(12'000).empty());
+    CHECK(rep.socket.cut_offs.contains(hung.peer()));
+    CHECK_THAT(trouble_of(rep), Catch::Contains("rejects it"));
+    world.ask(AlterTopicRequest{"failed", {{"max_batch_bytes", "1MB"}}});
+    CHECK(worker.await(6'000) == "behind");
+    CHECK(trouble_of(rep).empty());
+}
+
+TEST_CASE("a REP worker finishes only the job that it answers, and gets none while it is late", "[jobs]") {
     BridgedMesh world(1);
     world.create_topic(1);
     world.produce("a", "1");
+    world.produce("b", "2");
     ZmqEntry entry = entry_for_workers(SocketKind::req);
     entry.job_timeout_ms = 3'000;
-    FakeSocket& socket = world.add(entry).socket;
-    const PeerId first = socket.connect();
+    auto& req = world.add(entry);
+    const PeerId worker = req.socket.connect();
+    world.pass(20'000);
+    const std::vector<Frames> first = req.socket.take(worker);
+    REQUIRE(first.size() == 1);
+    CHECK_THAT(trouble_of(req), Catch::Contains("job_timeout"));
+    req.socket.offer({first.front().front(), "", "done"}, worker);
     world.pass(1'000);
-    const Frames job = socket.take(first).at(0);
-    REQUIRE(world.until([&] { return socket.cut_offs.contains(first); }, 3'000));
-    const PeerId second = socket.connect();
-    world.pass(100);
-    const Frames again = socket.take(second).at(0);
+    const Frames again = req.socket.take(worker).at(0);
     CHECK(Frames(again.begin() + 1, again.end()) == Frames{"", "a", "1"});
-    socket.offer({job.front(), "", "done"}, second);
+    req.socket.offer({first.front().front(), "", "done"}, worker);
     world.pass(500);
     CHECK(world.committed() == 0);
-    socket.offer({again.front(), "", "done"}, second);
+    req.socket.offer({again.front(), "", "done"}, worker);
     world.pass(500);
     CHECK(world.committed() == 1);
+}
+
+TEST_CASE("a node without workers takes no partition from another", "[jobs]") {
+    BridgedMesh world(3);
+    world.create_topic(2);
+    FakeSocket& socket = world.add(entry_for_workers(), 0).socket;
+    std::deque<Asker> workers;
+    for (int key = 0; key < 16; ++key) {
+        if (key == 8) world.add(entry_for_workers(), 1);
+        world.pass(300);
+        world.produce(std::to_string(key), "long");
+        REQUIRE(workers.emplace_back(world, socket).await(5'000) == "long");
+    }
 }
 
 TEST_CASE("a partition changes its node only after its started jobs, however long they take", "[jobs]") {
