@@ -30,14 +30,27 @@ void GroupSession::on_topic(const TopicLayout& layout) {
     // The pending assignment may have the offsets of a deleted topic, so only the repeated one is adopted.
     if (handover_ && !handover_->is_leave) release_partitions();
     membership_.repeat_assignment();
-    describe_call_.start(DescribeGroupRequest{membership_.options().group},
-                         [this, partitions = layout.partitions](const Reply& reply) { on_group(reply, partitions); });
+    describe_call_.cancel();
+    unchecked_partitions_ = layout.partitions;
 }
 
-void GroupSession::on_group(const Reply& reply, std::uint32_t partitions) {
+std::uint64_t GroupSession::describe_if_due(std::uint64_t now_ms) {
+    if (unchecked_partitions_ == 0 || describe_call_.is_pending()) return kNeverMs;
+    if (now_ms < describe_retry_.due_ms()) return describe_retry_.due_ms();
+    describe_call_.start(DescribeGroupRequest{membership_.options().group},
+                         [this](const Reply& reply) { on_group(reply); });
+    return kNeverMs;
+}
+
+void GroupSession::on_group(const Reply& reply) {
+    const GroupMembership::Options& options = membership_.options();
+    if (is_retriable(reply.status().code))
+        return describe_retry_.on_failure(reply.now_ms, "group '" + options.group + "': " + reply.status().message);
+    describe_retry_.on_success();
+    const std::uint32_t partitions = std::exchange(unchecked_partitions_, 0);
     const auto* group = std::get_if<DescribeGroupResponse>(&reply.body);
     if (group == nullptr) return;
-    const auto committed = std::ranges::count(group->offsets, membership_.options().topic, &CommittedOffset::topic);
+    const auto committed = std::ranges::count(group->offsets, options.topic, &CommittedOffset::topic);
     if (std::cmp_greater_equal(committed, partitions)) has_committed_start_ = true;
 }
 
@@ -63,7 +76,8 @@ std::uint64_t GroupSession::poll(std::uint64_t now_ms) {
         finish_handover();
         handover_ms = now_ms;  // another one may be due
     }
-    return std::min({handover_ms, commit_if_due(now_ms), membership_.poll(now_ms), consumer_.poll(now_ms)});
+    return std::min({handover_ms, describe_if_due(now_ms), commit_if_due(now_ms), membership_.poll(now_ms),
+                     consumer_.poll(now_ms)});
 }
 
 // --- Gaining and losing partitions ---
@@ -75,7 +89,7 @@ bool GroupSession::wants_membership() {
         const auto has_offset = [this](PartitionIndex each) { return committed_.contains(each); };
         has_committed_start_ = !assigned.empty() && std::ranges::all_of(assigned, has_offset);
     }
-    return is_active_ || (!has_committed_start_ && !describe_call_.is_pending());
+    return is_active_ || (!has_committed_start_ && unchecked_partitions_ == 0);
 }
 
 void GroupSession::begin_handover(std::uint64_t now_ms, bool is_leave) {
@@ -176,6 +190,7 @@ void GroupSession::on_commit(const Reply& reply, const std::vector<GroupOffset>&
 std::optional<Stall> GroupSession::stall() const {
     std::optional<Stall> oldest = consumer_.stall();
     keep_oldest(oldest, membership_.stall());
+    keep_oldest(oldest, describe_retry_.stall());
     keep_oldest(oldest, commit_retry_.stall());
     return oldest;
 }

@@ -57,7 +57,8 @@ class GroupSession {
     };
 
     void on_topic(const TopicLayout& layout);
-    void on_group(const Reply& reply, std::uint32_t partitions);
+    std::uint64_t describe_if_due(std::uint64_t now_ms);
+    void on_group(const Reply& reply);
     bool wants_membership();
     void begin_handover(std::uint64_t now_ms, bool is_leave);
     bool is_handover_done(std::uint64_t now_ms) const;
@@ -70,6 +71,9 @@ class GroupSession {
     ConsumerSession consumer_;
     GroupMembership membership_;
     RequestChannel::Call describe_call_;
+    Retry describe_retry_;
+    std::uint32_t unchecked_partitions_ =
+        0;  // the topic's, until the session knows whether the group has their offsets
     RequestChannel::Call commit_call_;
     Retry commit_retry_;
     std::map<PartitionIndex, ReadPosition> committed_;
