@@ -38,6 +38,7 @@
 #include "schema/revocations.h"
 #include "schema/status.h"
 #include "schema/transactions.h"
+#include "schema/zmq_entries.h"
 
 namespace sedge {
 
@@ -234,7 +235,8 @@ using RequestBody =
                  DeleteLinkRequest, ListLinksRequest, OriginCursorsRequest, RevokeUserRequest, ListRevocationsRequest,
                  OriginHistoryRequest, AddMqttRuleRequest, RemoveMqttRuleRequest, ListMqttRulesRequest, GetKeyRequest,
                  CreateInvitationRequest, DeleteInvitationRequest, ListInvitationsRequest, EnrolRequest, FindMqttTopicRequest,
-                 ReadMqttRetainedRequest, NoteLinkRequest, WatchTopicsRequest, DigestKeysRequest>;
+                 ReadMqttRetainedRequest, NoteLinkRequest, WatchTopicsRequest, DigestKeysRequest, AddZmqEntryRequest,
+                 RemoveZmqEntryRequest, ListZmqEntriesRequest>;
 
 struct Request {
     std::uint64_t correlation_id = 0;

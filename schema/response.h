@@ -30,6 +30,7 @@
 #include "schema/revocations.h"
 #include "schema/status.h"
 #include "schema/transactions.h"
+#include "schema/zmq_entries.h"
 
 namespace sedge {
 
@@ -239,7 +240,8 @@ using ResponseBody = std::variant<HelloResponse, MetadataResponse, TopicResponse
                                   ProduceManyResponse, FetchManyResponse, CompactResponse, TransactionResponse, ListTransactionsResponse,
                                   JoinGroupResponse, SyncGroupResponse, LinkResponse, ListLinksResponse, OriginCursorsResponse,
                                   RevocationsResponse, OriginHistoryResponse, MqttRulesResponse, GetKeyResponse, InvitationsResponse,
-                                  FindMqttTopicResponse, MqttRetainedResponse, WatchTopicsResponse, DigestKeysResponse>;
+                                  FindMqttTopicResponse, MqttRetainedResponse, WatchTopicsResponse, DigestKeysResponse,
+                                  ZmqEntriesResponse>;
 
 struct Response {
     std::uint64_t correlation_id = 0;

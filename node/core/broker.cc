@@ -218,6 +218,8 @@ std::vector<HealthProblem> Broker::notes() const { return parts_->health_notes.a
 
 LinkBoard& Broker::links() { return parts_->links.board(); }
 
+ZmqBoard& Broker::plain_sockets() { return parts_->plain_sockets; }
+
 // --- Users ---
 
 std::optional<Principal> Broker::authenticate(const PublicKey& key) const { return parts_->users.authenticate(key); }
@@ -228,15 +230,13 @@ bool Broker::knows_users(Now now) const { return parts_->user_service.knows_user
 
 bool Broker::is_valid(const Principal& principal) const { return parts_->users.is_valid(principal); }
 
-std::string Broker::user_name(const Principal& principal) const { return std::string(parts_->users.name_of(principal)); }
-
-Quota Broker::quota(const Principal& principal) const { return parts_->users.quota_of(principal); }
-
 bool Broker::allows(const Principal& principal, Operation operation, ResourceKind resource, std::string_view name) const {
     const UserDirectory& users = parts_->users;
     return users.allows(principal, operation, resource, name) &&
            (resource != ResourceKind::topic || users.permitted_keys(principal, operation, name).empty());
 }
+
+const UserDirectory& Broker::users() const { return parts_->users; }
 
 std::uint64_t Broker::access_version() const { return parts_->users.version() + parts_->mqtt_rules.version() + parts_->client_facts.version(); }
 

@@ -30,6 +30,8 @@ namespace sedge::node {
 
 class Catalogue;
 class LinkBoard;
+class UserDirectory;
+class ZmqBoard;
 
 class Broker {
   public:
@@ -113,6 +115,8 @@ class Broker {
     std::vector<HealthProblem> notes() const;
     // The links that this node runs; see links/link_board.h.
     LinkBoard& links();
+    // The stored plain sockets that this node runs; see plain_sockets/zmq_board.h.
+    ZmqBoard& plain_sockets();
 
     // --- Users, as this node knows them now ---
     // nullopt if the key is neither the admin's nor a user's.
@@ -123,12 +127,10 @@ class Broker {
     bool knows_users(Now now) const;
     // False once the user has been removed or its key replaced. The core then rejects the principal's requests.
     bool is_valid(const Principal& principal) const;
-    // The user's name, or "admin", "anonymous" or "node". Empty for a user that is no longer valid.
-    std::string user_name(const Principal& principal) const;
-    // Only users have limits.
-    Quota quota(const Principal& principal) const;
     // False if the principal may use only some keys of the topic.
     bool allows(const Principal& principal, Operation operation, ResourceKind resource, std::string_view name) const;
+    // For their names, quotas and permitted keys.
+    const UserDirectory& users() const;
     // Changes whenever a user, a permission or a quota does. The shell then closes the connections of invalid principals.
     std::uint64_t access_version() const;
 

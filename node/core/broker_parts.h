@@ -64,9 +64,10 @@ struct Broker::Parts {
         applier.add_listener(links.deletions());
         retention.connect(links.holds());
         compactor.connect(links.holds(), tombstones);
-        reporter.connect({&integrity, &reclaimer, &compactor, &retention, &shell_problems, &topics, &voters, &fencing,
-                          &incarnations, &replicas.elections(), &member_health, &replicas, &partition_health, &balancer,
-                          &groups, &links, &mqtt_rules, &stream, &limits});
+        reporter.connect({&integrity,     &reclaimer,  &compactor,        &retention,    &shell_problems,
+                          &topics,        &voters,     &fencing,          &incarnations, &replicas.elections(),
+                          &member_health, &replicas,   &partition_health, &balancer,     &groups,
+                          &links,         &mqtt_rules, &plain_sockets,    &stream,       &limits});
     }
     // The parts refer to each other.
     Parts(const Parts&) = delete;
@@ -205,6 +206,9 @@ struct Broker::Parts {
     Invitations invitations{context, responder, writes,       cluster,
                             voters,  users,     user_service, {mqtt_rules, links.directory(), own_requests}};
 
+    // --- Plain ZeroMQ sockets ---
+    ZmqEntries plain_sockets{context, responder, writes, cluster, voters, voter_lookups, forwarder};
+
     // --- Health ---
     Monitor monitor{context, peers, cluster, members, appender, directory, group_log, integrity, events};
     MemberHealth member_health{options, cluster, notes, balancer};
@@ -219,14 +223,15 @@ struct Broker::Parts {
     // --- Dispatch ---
     RegisterDispatcher register_updates{cluster,
                                         {fencing, replicas, applier, user_applier, revocations, balancer, stale_topics,
-                                         quorum, links, mqtt_rules, invitations}};
+                                         quorum, links, mqtt_rules, invitations, plain_sockets}};
     RequestDispatcher requests{
         context, responder, authorizer, client_facts, router, {recovery,     topics,        moves,        produce,
                                                                fetch,        metadata,      groups,       health,
                                                                user_service, diagnostics,   balancer,     quorum,
                                                                purges,       compactions,   produce_many, fetch_many,
                                                                links,        mqtt_rules,    get_key,      invitations,
-                                                               write_fences, mqtt_messages, watches,      digests}};
+                                                               write_fences, mqtt_messages, watches,      digests,
+                                                               plain_sockets}};
     PeerDispatcher peer_messages{context,
                                  notes,
                                  cluster,
@@ -243,7 +248,7 @@ struct Broker::Parts {
         &balancer,     &links,          &health,        &integrity,    &monitor,     &limits,        &fetch,
         &fetch_many,   &retention,      &purges,        &compactor,    &compactions, &reclaimer,     &mqtt_rules,
         &key_indexes,  &key_conditions, &key_lookups,   &key_settler,  &link_cycles, &voter_lookups, &get_key,
-        &tombstones,   &invitations,    &stray_keys,    &own_requests, &watches};
+        &tombstones,   &invitations,    &stray_keys,    &own_requests, &watches,     &plain_sockets};
 };
 
 }  // namespace sedge::node

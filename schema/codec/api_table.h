@@ -11,6 +11,7 @@
 #include "schema/codec/topic_messages.h"
 #include "schema/codec/transaction_messages.h"
 #include "schema/codec/user_messages.h"
+#include "schema/codec/zmq_messages.h"
 #include "schema/util/printable.h"
 
 namespace sedge::codec {
@@ -28,7 +29,7 @@ constexpr ApiTable joined_apis(const std::array<Api, Sizes>&... families) {
 
 // In the order of RequestBody.
 inline constexpr ApiTable kApis = joined_apis(kGroupApis, kInvitationApis, kKeyApis, kLinkApis, kMeshApis, kMqttApis,
-                                              kRecordApis, kTopicApis, kTransactionApis, kUserApis);
+                                              kRecordApis, kTopicApis, kTransactionApis, kUserApis, kZmqApis);
 static_assert(std::ranges::count(kApis, std::string_view(), &Api::name) == 0, "every request needs one row");
 
 inline void write_message(MsgpackWriter& writer, const ErrorResponse& error) {

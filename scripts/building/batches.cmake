@@ -25,8 +25,9 @@ sedge_batch(core_mesh COLD node/core/cluster node/core/consensus node/core/membe
 sedge_batch(core_topics COLD node/core/log/topic node/core/startup node/core/topics)
 sedge_batch(core_access COLD node/core/access node/core/invitations node/core/links)
 sedge_batch(core_health COLD node/core/balance node/core/health node/core/planning)
+sedge_batch(core_plain_sockets COLD node/core/plain_sockets)
 
-sedge_batch(gateway_session node/gateway/link node/gateway/session node/gateway/zmq_plain)
+sedge_batch(gateway_session node/gateway/link node/gateway/session)
 sedge_batch(gateway_far_systems node/gateway/far_systems)
 sedge_batch(gateway_kafka node/gateway/kafka)
 sedge_batch(gateway_mqtt node/gateway/mqtt)
@@ -34,7 +35,7 @@ sedge_batch(gateway_mqtt_logs node/gateway/mqtt/feed node/gateway/mqtt/share)
 sedge_batch(gateway_mqtt_retained node/gateway/mqtt/retained)
 sedge_batch(gateway_mqtt_writes node/gateway/mqtt/layout node/gateway/mqtt/store)
 
-sedge_batch(io_loop node/io/*.cc node/io/gateway node/io/os node/io/quota)
+sedge_batch(io_loop node/io/*.cc node/io/os node/io/quota)
 sedge_batch(io_zmq node/io/net node/io/zmq)
 sedge_batch(io_storage node/io/storage)
 sedge_batch(io_listeners node/io/http node/io/kafka node/io/link node/io/listener node/io/mqtt)
@@ -47,7 +48,7 @@ sedge_batch(cli_files client/cli/csv client/cli/ship)
 sedge_batch(cli_options COLD client/cli client/cli/*/command.cc client/cli/*/commands.cc client/bench/bench_commands.cc
     client/cli/commands/compact_command.cc client/cli/commands/purge_command.cc)
 sedge_batch(cli_backup COLD client/cli/backup)
-sedge_batch(cli_administration COLD client/cli/scaling client/cli/security client/cli/commands/cluster_commands.cc
+sedge_batch(cli_administration COLD client/cli/plain_sockets client/cli/scaling client/cli/security client/cli/commands/cluster_commands.cc
     client/cli/commands/force_quorum_command.cc client/cli/commands/group_commands.cc client/cli/commands/topic_commands.cc
     client/cli/commands/wait_command.cc)
 

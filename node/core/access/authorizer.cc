@@ -51,8 +51,9 @@ class MissingPermission {
         return on_topic(request.mesh_id.empty() ? Operation::read : Operation::write, request.topic);
     }
     Missing operator()(const OriginHistoryRequest& request) const { return on_topic(Operation::write, request.topic); }
-    // A link's status and a rule name topics, and a link's patterns may match any.
-    Missing operator()(const OneOf<ListLinksRequest, ListMqttRulesRequest> auto& /*request*/) const {
+    // A link's status, a rule and a plain socket name topics, and a link's patterns may match any.
+    Missing operator()(
+        const OneOf<ListLinksRequest, ListMqttRulesRequest, ListZmqEntriesRequest> auto& /*request*/) const {
         return on_topic(std::nullopt, kEveryTopic);
     }
 
@@ -164,7 +165,7 @@ bool Authorizer::admit_by_rule(const ConnectionId& from, const Request& request)
                 return refuse(from, request, needs_admin(principal));
             } else if constexpr (OneOf<Body, ForceQuorumRequest, DiagnosticsRequest, CreateLinkRequest,
                                        AlterLinkRequest, DeleteLinkRequest, NoteLinkRequest, AddMqttRuleRequest,
-                                       RemoveMqttRuleRequest>) {
+                                       RemoveMqttRuleRequest, AddZmqEntryRequest, RemoveZmqEntryRequest>) {
                 // The node that forwards a request for diagnostics has authorized it.
                 if (std::is_same_v<Body, DiagnosticsRequest> && !from.is_client()) return true;
                 return refuse(from, request, needs_admin_for(api_name(request.body)));

@@ -104,6 +104,8 @@ inline constexpr std::array kRows{
     HealthRow{"certificate_expiring", Severity::notice, Witness::node, Names::nothing, false, kFeatureLevel3},
     HealthRow{"certificate_unusable", Severity::problem, Witness::node, Names::nothing},
     HealthRow{"zmq_stuck", Severity::problem, Witness::node, Names::any_topic},
+    HealthRow{"zmq_not_running", Severity::problem, Witness::node, Names::any_topic},
+    HealthRow{"zmq_no_node", Severity::problem, Witness::mesh, Names::any_topic},
     HealthRow{"zmq_dropping", Severity::notice, Witness::node, Names::any_topic, false, kFeatureLevel3},
     HealthRow{"mqtt_rules_differ", Severity::problem, Witness::mesh, Names::nothing},
     HealthRow{"mqtt_not_stored", Severity::problem, Witness::node, Names::nothing},

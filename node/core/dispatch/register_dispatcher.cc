@@ -36,6 +36,8 @@ void RegisterDispatcher::apply_updates(Now now) {
             to_.mqtt_rules.on_register(value);
         } else if (key == kInvitationsKey) {
             to_.invitations.on_register(now, value);
+        } else if (key == kZmqEntriesKey) {
+            to_.plain_sockets.on_register(now, value);
         } else if (key == kVotersKey) {
             to_.stale.on_voters(now);
             if (to_.quorum.on_voters(now)) {  // the stored users, links and rules must be confirmed again
@@ -44,6 +46,7 @@ void RegisterDispatcher::apply_updates(Now now) {
                 to_.links.load(now);
                 to_.mqtt_rules.load(now);
                 to_.invitations.load(now);
+                to_.plain_sockets.load(now);
             }
             to_.fencing.review(now);
         }

@@ -7,6 +7,7 @@
 #include "node/core/cluster/cluster.h"
 #include "node/core/invitations/invitations.h"
 #include "node/core/links/links.h"
+#include "node/core/plain_sockets/zmq_entries.h"
 #include "node/core/replication/replica_manager.h"
 #include "node/core/requests/quorum_service.h"
 #include "node/core/startup/startup_fencing.h"
@@ -29,6 +30,7 @@ struct RegisterReceivers {
     Links& links;
     MqttRules& mqtt_rules;
     Invitations& invitations;
+    ZmqEntries& plain_sockets;
 };
 
 class RegisterDispatcher {

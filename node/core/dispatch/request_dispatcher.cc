@@ -109,6 +109,23 @@ auto RequestDispatcher::link_handlers(const Now& now, const ConnectionId& from, 
     };
 }
 
+auto RequestDispatcher::gateway_handlers(const Now& now, const ConnectionId& from, const std::uint64_t& id) {
+    return Overloaded{
+        [&](const OneOf<AddMqttRuleRequest, RemoveMqttRuleRequest> auto& body) {
+            if (admit_admin(from, id)) to_.mqtt_rules.on_request(now, from, id, body);
+        },
+        [&](const OneOf<FindMqttTopicRequest, ReadMqttRetainedRequest> auto& body) {
+            if (admit_other(from, id)) to_.mqtt_messages.on_request(now, from, id, body);
+        },
+        [&](const ListMqttRulesRequest& body) {
+            if (admit_other(from, id)) to_.mqtt_rules.on_request(now, from, id, body);
+        },
+        [&](const OneOf<AddZmqEntryRequest, RemoveZmqEntryRequest, ListZmqEntriesRequest> auto& body) {
+            if (admit_admin(from, id)) to_.plain_sockets.on_request(now, from, id, body);
+        },
+    };
+}
+
 // ProduceService admits its requests itself, because with acks=0 not even an error gets a response.
 // A fetch that the client's allowance does not cover waits in FetchService.
 void RequestDispatcher::serve(Now now, const ConnectionId& from, const Request& request, InboundMessage& message) {
@@ -183,15 +200,7 @@ void RequestDispatcher::serve(Now now, const ConnectionId& from, const Request& 
         [&](const CompactRequest& body) {
             if (admit_admin(from, id)) to_.compactions.on_compact(now, from, id, body);
         },
-        [&](const OneOf<AddMqttRuleRequest, RemoveMqttRuleRequest> auto& body) {
-            if (admit_admin(from, id)) to_.mqtt_rules.on_request(now, from, id, body);
-        },
-        [&](const OneOf<FindMqttTopicRequest, ReadMqttRetainedRequest> auto& body) {
-            if (admit_other(from, id)) to_.mqtt_messages.on_request(now, from, id, body);
-        },
-        [&](const ListMqttRulesRequest& body) {
-            if (admit_other(from, id)) to_.mqtt_rules.on_request(now, from, id, body);
-        },
+        gateway_handlers(now, from, id),
         link_handlers(now, from, id),
     };
     std::visit(handlers, request.body);

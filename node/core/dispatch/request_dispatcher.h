@@ -17,6 +17,7 @@
 #include "node/core/links/key_digests.h"
 #include "node/core/links/links.h"
 #include "node/core/links/topic_watches.h"
+#include "node/core/plain_sockets/zmq_entries.h"
 #include "node/core/replication/election/unclean_recovery.h"
 #include "node/core/requests/client_facts.h"
 #include "node/core/requests/fetch_service.h"
@@ -60,6 +61,7 @@ struct RequestReceivers {
     MqttMessageService& mqtt_messages;
     TopicWatches& watches;
     KeyDigests& digests;
+    ZmqEntries& plain_sockets;
 };
 
 class RequestDispatcher {
@@ -91,6 +93,8 @@ class RequestDispatcher {
     void serve(Now now, const ConnectionId& from, const Request& request, InboundMessage& message);
     // The handlers of the requests that links make, and of those about links. They refer to the arguments.
     auto link_handlers(const Now& now, const ConnectionId& from, const std::uint64_t& id);
+    // The same for the requests about MQTT and plain sockets.
+    auto gateway_handlers(const Now& now, const ConnectionId& from, const std::uint64_t& id);
     void serve_delete_topic(Now now, const ConnectionId& from, std::uint64_t correlation_id,
                             const DeleteTopicRequest& request);
     void serve_list_offsets(Now now, const ConnectionId& from, std::uint64_t correlation_id,

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "node/core/access/user_directory.h"
 #include "schema/request.h"
 #include "tests/sim/violation.h"
 
@@ -94,7 +95,7 @@ void UserLedger::look_at_users(const MeshNode& node, NodeView& view) {
         if (!principal) continue;
         const auto known = credentials_.find(principal->credential);
         require(known != credentials_.end() && known->second.key == user_key(number) &&
-                    known->second.user == broker.user_name(*principal),
+                    known->second.user == broker.users().name_of(*principal),
                 "a key authenticates a user who was never given it");
     }
 }
@@ -141,7 +142,7 @@ bool UserLedger::is_up_to_date(const MeshNode& node) const {
         ++keys;
         const Principal principal{Principal::Kind::user, user.credential};
         // All permissions of the simulated admins let the user read.
-        if (broker.authenticate(*user.key) != principal || broker.quota(principal) != user.quota ||
+        if (broker.authenticate(*user.key) != principal || broker.users().quota_of(principal) != user.quota ||
             broker.allows(principal, Operation::read, ResourceKind::topic, kUsersTopic) == user.permissions.empty()) {
             return false;
         }

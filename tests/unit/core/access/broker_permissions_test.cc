@@ -121,6 +121,9 @@ std::vector<PermissionRow> permission_rows() {
         // MQTT's rules.
         {AddMqttRuleRequest{"a/#/b", "t"}, "a", invalid_config},
         {RemoveMqttRuleRequest{"a"}, "a"},
+        {AddZmqEntryRequest{{.name = "e", .nodes = {"nowhere"}}}, "a", invalid_config},
+        {RemoveZmqEntryRequest{"e"}, "a"},
+        {ListZmqEntriesRequest{}, "apnM"},
         {ListMqttRulesRequest{}, "apnM"},
         {FindMqttTopicRequest{"a"}, "apnM"},
         {ReadMqttRetainedRequest{"#"}, "apnM"},

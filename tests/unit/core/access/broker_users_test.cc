@@ -1,4 +1,5 @@
 // How a mesh stores its users.
+#include "node/core/access/user_directory.h"
 #include "tests/unit/core/support/secured_mesh.h"
 
 namespace sedge::node {
@@ -16,13 +17,13 @@ TEST_CASE("a user is added, altered and removed", "[broker_users]") {
     CHECK_FALSE(body_of<UserResponse>(mesh.ask(0, add)).changed);
     CHECK(MeshShell::error(mesh.ask(0, AddUserRequest{"ann"})) == ErrorCode::user_exists);
     const Principal first = mesh.broker(0).authenticate(key_of("ann")).value_or(Principal{});
-    CHECK(mesh.broker(0).user_name(first) == "ann");
+    CHECK(mesh.broker(0).users().name_of(first) == "ann");
     CHECK(body_of<HelloResponse>(mesh.ask_as(first, 0, HelloRequest{})).bytes_in == 1'000);
 
     const std::uint64_t version = mesh.broker(0).access_version();
     mesh.administer(AlterUserRequest{"ann", key, std::vector<ScramVerifier>{}, {.connections = 2}});
     CHECK(mesh.broker(0).access_version() != version);
-    CHECK(mesh.broker(0).quota(first) == Quota{2, 1'000, 0});  // the same key keeps its connections
+    CHECK(mesh.broker(0).users().quota_of(first) == Quota{2, 1'000, 0});  // the same key keeps its connections
     CHECK_FALSE(mesh.users_at(0).at(0).has_password);
     CHECK_FALSE(body_of<UserResponse>(mesh.ask(0, RemovePermissionRequest{"ann", {}, {}, "t"})).changed);
 

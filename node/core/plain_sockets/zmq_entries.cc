@@ -1,0 +1,136 @@
+#include "node/core/plain_sockets/zmq_entries.h"
+
+#include <algorithm>
+
+#include "node/core/base/health_text.h"
+#include "schema/util/printable.h"
+
+namespace sedge::node {
+namespace {
+
+Remark remark_on_entry(const char* event, std::string_view name, const ConnectionId& from) {
+    return {.event = event,
+            .reason = {},
+            .is_warning = false,
+            .fields = {{"entry", std::string(excerpt(name))}},
+            .client = from};
+}
+
+}  // namespace
+
+ZmqEntries::ZmqEntries(const CoreContext& context, Responder& responder, WriteQueue& writes, Cluster& cluster,
+                       const VoterManager& voters, RegisterLookups& lookups, Forwarder& forwarder)
+    : options_(context.options),
+      remarks_(context.remarks),
+      responder_(responder),
+      writes_(writes),
+      cluster_(cluster),
+      stored_(cluster, kZmqEntriesKey, encode_zmq_register({})),
+      editor_(responder, cluster, voters, kZmqEntriesKey, "ZeroMQ entries"),
+      placement_(context, cluster, lookups, value_, sockets_),
+      survey_(context.lifecycle, responder, cluster, forwarder, value_, sockets_) {}
+
+// --- The register ---
+
+void ZmqEntries::load(Now now) {
+    if (const RegisterValue* value = stored_.load(now)) apply(now, *value);
+}
+
+void ZmqEntries::on_register(Now now, ByteView value) {
+    stored_.on_applied();
+    apply(now, value);
+}
+
+void ZmqEntries::apply(Now now, ByteView value) {
+    if (auto decoded = decode_zmq_register(value)) value_ = std::move(*decoded);
+    placement_.review(now);
+}
+
+void ZmqEntries::on_tick(Now now) {
+    stored_.on_tick(now);
+    editor_.on_tick(now);
+    if (now.monotonic_ms >= placement_.next_review_ms()) placement_.review(now);
+}
+
+std::uint64_t ZmqEntries::next_tick_ms() const {
+    return std::min({stored_.next_tick_ms(), editor_.next_tick_ms(), placement_.next_review_ms()});
+}
+
+// A node that was stopped on purpose is no problem by itself.
+void ZmqEntries::add_problems(Now now, std::vector<HealthProblem>& all) const {
+    for (const StoredEntry& each : value_.entries) {
+        const std::vector<std::string>& nodes = each.definition.nodes;
+        const auto is_living = [this](const std::string& node) { return placement_.is_living(node); };
+        if (nodes.empty() || cluster_.has_just_started(now) || std::ranges::any_of(nodes, is_living)) continue;
+        all.push_back({HealthKind("zmq_no_node"), each.definition.name,
+                       "none of the entry's nodes is running: " + listed(nodes) +
+                           ". Start one, or name others with `sedge zmq add --replace`"});
+    }
+}
+
+// --- The shell ---
+
+void ZmqEntries::report(Now now, std::vector<ZmqEntryInfo> sockets) {
+    sockets_ = std::move(sockets);
+    placement_.review(now);
+}
+
+void ZmqEntries::begin_drain(Now now) {
+    placement_.begin_drain();
+    placement_.review(now);
+}
+
+// --- Requests ---
+
+Status ZmqEntries::check_nodes(const ZmqDefinition& entry) const {
+    for (const std::string& node : entry.nodes) {
+        if (cluster_.member(node) == nullptr)
+            return {ErrorCode::invalid_config, "the mesh has no node '" + std::string(excerpt(node)) + "'"};
+    }
+    return {};
+}
+
+void ZmqEntries::on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id,
+                            const AddZmqEntryRequest& request) {
+    Status status = cluster_.check_level(kFeatureLevel4, "store ZeroMQ entries");
+    if (status.ok()) status = check_nodes(request.entry);
+    // On a full disk, the rest of the segment is kept for votes that matter more.
+    if (status.ok()) status = writes_.ensure_capacity(now, kEmptyEntryBytes, RoomFor::records);
+    if (!status.ok()) return responder_.reject(from, correlation_id, std::move(status));
+    propose(now, from, correlation_id, remark_on_entry("zmq_entry_added", request.entry.name, from),
+            [this, request](ZmqRegister& value) {
+                std::vector<ZmqDefinition> others;
+                for (const StoredEntry& each : value.entries) {
+                    if (each.definition.name != request.entry.name) others.push_back(each.definition);
+                }
+                auto entry = check_(request.entry, others);
+                return entry.ok() ? value.add(std::move(entry).value(), request.replace, options_.node_name)
+                                  : entry.status();
+            });
+}
+
+void ZmqEntries::on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id,
+                            const RemoveZmqEntryRequest& request) {
+    propose(now, from, correlation_id, remark_on_entry("zmq_entry_removed", request.name, from),
+            [name = std::string(request.name)](ZmqRegister& value) {
+                std::erase_if(value.entries, [&](const StoredEntry& each) { return each.definition.name == name; });
+                return Status{};
+            });
+}
+
+void ZmqEntries::propose(Now now, const ConnectionId& from, std::uint64_t correlation_id, Remark remark, Edit edit) {
+    auto change = [edit = std::move(edit)](const RegisterValue& current) -> Result<std::optional<RegisterValue>> {
+        const auto before = decode_zmq_register(current);
+        if (!before) return Status{ErrorCode::invalid_config, "this node cannot read the mesh's entries; upgrade it"};
+        ZmqRegister after = *before;
+        if (Status status = edit(after); !status.ok()) return status;
+        return after == *before ? std::nullopt : std::optional(encode_zmq_register(after));
+    };
+    auto respond = [this, from, correlation_id, remark = std::move(remark)](Now, bool has_changed) {
+        if (has_changed) remarks_.push_back(remark);
+        writes_.respond_when_durable(from, correlation_id, ZmqEntriesResponse{{}, has_changed});
+    };
+    editor_.propose(now, from, correlation_id, std::move(change), std::move(respond));
+}
+
+}  // namespace sedge::node

@@ -1,0 +1,185 @@
+#include "node/core/plain_sockets/zmq_placement.h"
+
+#include <algorithm>
+#include <cassert>
+#include <set>
+#include <utility>
+
+namespace sedge::node {
+namespace {
+
+constexpr std::uint64_t kPlacementReviewMs = 250, kLeaseRenewalMs = 1'000;
+// Allows for clocks that run at different rates.
+constexpr std::uint64_t kLeaseWaitMs = ZmqPlacement::kLeaseMs + ZmqPlacement::kLeaseMs / 20;
+
+}  // namespace
+
+ZmqPlacement::ZmqPlacement(const CoreContext& context, Cluster& cluster, RegisterLookups& lookups,
+                           const ZmqRegister& stored, const std::vector<ZmqEntryInfo>& sockets)
+    : self_(context.options.node_name),
+      lifecycle_(context.lifecycle),
+      cluster_(cluster),
+      lookups_(lookups),
+      stored_(stored),
+      sockets_(sockets) {}
+
+void ZmqPlacement::review(Now now) {
+    std::erase_if(tenures_, [this](const auto& each) {
+        const StoredEntry* entry = stored_.find(each.second.term);
+        return entry == nullptr || entry->runner != self_;
+    });
+    std::erase_if(tries_ms_, [this](const auto& each) {
+        return std::ranges::none_of(stored_.entries,
+                                    [&](const StoredEntry& entry) { return entry.definition.name == each.first; });
+    });
+    next_review_ms_ = UINT64_MAX;
+    has_entries_to_pass_ = false;
+    std::vector<AssignedEntry> assigned;
+    for (const StoredEntry& entry : stored_.entries) {
+        if (!entry.definition.connects) {
+            if (entry.may_run_at(self_)) assigned.push_back({entry.definition, entry.term});
+            continue;
+        }
+        next_review_ms_ = now.monotonic_ms + (cluster_.is_alone() ? kLeaseRenewalMs : kPlacementReviewMs);
+        if (entry.runner != self_) {
+            review_foreign(now, entry);
+        } else if (review_own(now, entry)) {
+            assigned.push_back({entry.definition, entry.term, entry.home == self_ ? "" : entry.home});
+        }
+    }
+    if (assigned != assigned_) ++version_;
+    assigned_ = std::move(assigned);
+    propose(now);
+    renew_leases(now);
+}
+
+// --- Runners ---
+
+bool ZmqPlacement::review_own(Now now, const StoredEntry& entry) {
+    Tenure& tenure = tenures_[entry.definition.name];
+    if (tenure.term != entry.term) {
+        const std::uint64_t starts_ms = now.monotonic_ms + (entry.must_wait && entry.needs_lease() ? kLeaseWaitMs : 0);
+        tenure = {entry.term, starts_ms, 0, starts_ms};
+        next_renewal_ms_ = 0;
+    }
+    const bool has_started = now.monotonic_ms >= tenure.starts_ms;
+    const ZmqSocketStatus* status = status_of(entry);
+    // An entry that fails here would fail elsewhere too, or would double an entry of this node's file.
+    if (status != nullptr && (status->peers > 0 || status->state == socket_state::kFailed)) {
+        tenure.last_peer_ms = now.monotonic_ms;
+        tries_ms_.erase(entry.definition.name);
+    }
+    const std::string successor = cluster_.has_majority(now) ? successor_of(entry) : "";
+    if (!tenure.is_ending)
+        tenure.is_ending =
+            is_draining_ || !entry.may_run_at(self_) || (!successor.empty() && has_tried_enough(now, entry, tenure));
+    if (!tenure.is_ending) {
+        if (has_started && status != nullptr && status->peers > 0 && (entry.home != self_ || entry.must_wait))
+            want({entry.definition, entry.term, self_, self_, false});
+        return has_started;
+    }
+    has_entries_to_pass_ = has_entries_to_pass_ || !successor.empty();
+    // An earlier proposal may still be chosen, so an ended tenure never resumes. Without a successor, the entry gets a
+    // term without a runner, which any node may take.
+    if (status == nullptr && (!successor.empty() || !is_draining_)) {
+        want({entry.definition, entry.term, successor, entry.home, !has_started});
+    }
+    return false;
+}
+
+void ZmqPlacement::review_foreign(Now now, const StoredEntry& entry) {
+    if (is_draining_ || !lifecycle_.may_replicate() || cluster_.has_just_started(now)) return;
+    if (!is_living(entry.runner) && successor_of(entry) == self_)
+        want({entry.definition, entry.term, self_, entry.home, true});
+}
+
+bool ZmqPlacement::has_tried_enough(Now now, const StoredEntry& entry, const Tenure& tenure) {
+    const bool is_guest = entry.home != self_ && is_living(entry.home) && entry.may_run_at(entry.home);
+    std::uint64_t& try_ms = tries_ms_.try_emplace(entry.definition.name, 2 * kTryMs).first->second;
+    if (now.monotonic_ms < tenure.last_peer_ms + (is_guest ? kTryMs : try_ms)) return false;
+    if (!is_guest) try_ms = std::min(2 * try_ms, kLongestTryMs);
+    return true;
+}
+
+std::string ZmqPlacement::successor_of(const StoredEntry& entry) const {
+    std::set<std::string> names;
+    for (const Member& each : cluster_.members()) {
+        if (each.is_living() && each.facts.name != entry.runner && entry.may_run_at(each.facts.name))
+            names.insert(each.facts.name);
+    }
+    if (names.empty()) return {};
+    const auto next = names.upper_bound(entry.runner);
+    return next == names.end() ? *names.begin() : *next;
+}
+
+bool ZmqPlacement::is_living(std::string_view node) const {
+    const Member* member = cluster_.member(node);
+    return member != nullptr && member->is_living();
+}
+
+const ZmqSocketStatus* ZmqPlacement::status_of(const StoredEntry& entry) const {
+    const auto found = std::ranges::find_if(
+        sockets_, [&](const ZmqEntryInfo& each) { return each.entry.name == entry.definition.name; });
+    return found == sockets_.end() ? nullptr : &found->sockets.front();
+}
+
+// --- The voters ---
+
+// A node that was cut off must not take an entry from a living runner when it returns.
+void ZmqPlacement::propose(Now now) {
+    std::vector<StoredEntry> wanted = std::exchange(wanted_, {});
+    if (wanted.empty() || !cluster_.has_majority(now)) {
+        *is_proposal_over_ = true;
+        return;
+    }
+    if (!*is_proposal_over_) return;
+    auto change = [changed = std::move(wanted)](const RegisterValue& current) -> std::optional<RegisterValue> {
+        auto value = decode_zmq_register(current);
+        if (!value) return std::nullopt;
+        bool has_changed = false;
+        for (StoredEntry& entry : value->entries) {
+            const auto next = std::ranges::find(changed, entry.term, &StoredEntry::term);
+            if (next == changed.end() || *next == entry) continue;
+            const std::uint64_t term = next->runner == entry.runner ? entry.term : ++value->last_term;
+            entry = *next;
+            entry.term = term;
+            has_changed = true;
+        }
+        return has_changed ? std::optional(encode_zmq_register(*value)) : std::nullopt;
+    };
+    is_proposal_over_ = std::make_shared<bool>(false);
+    cluster_.change_register(
+        now, RegisterKey(kZmqEntriesKey), std::move(change),
+        [is_over = is_proposal_over_](Now, const RegisterValue&) { *is_over = true; }, is_proposal_over_);
+}
+
+// Startup fencing comes first, since a copy of this node has its name too.
+void ZmqPlacement::renew_leases(Now now) {
+    const auto is_leased = [this](const StoredEntry& each) { return each.runner == self_ && each.needs_lease(); };
+    if (now.monotonic_ms < next_renewal_ms_ || !lifecycle_.may_replicate() ||
+        std::ranges::none_of(stored_.entries, is_leased))
+        return;
+    next_renewal_ms_ = now.monotonic_ms + kLeaseRenewalMs;
+    const auto renew = [this, end_ms = now.monotonic_ms + kLeaseMs](const ZmqRegister& newest) {
+        for (auto& [name, tenure] : tenures_) {
+            const StoredEntry* entry = newest.find(tenure.term);
+            if (entry != nullptr && entry->runner == self_) tenure.lease_end_ms = std::max(tenure.lease_end_ms, end_ms);
+        }
+    };
+    if (cluster_.decides_alone()) return renew(stored_);
+    lookups_.look_up(now, RegisterKey(kZmqEntriesKey), [renew](Now, const RegisterValue* newest) {
+        if (const auto value = newest == nullptr ? std::nullopt : decode_zmq_register(*newest)) renew(*value);
+    });
+}
+
+std::uint64_t ZmqPlacement::lease_end_ms(std::uint64_t term) const {
+    const StoredEntry* entry = stored_.find(term);
+    if (entry == nullptr) return 0;
+    if (!entry->needs_lease()) return UINT64_MAX;
+    const auto tenure = tenures_.find(entry->definition.name);
+    if (tenure == tenures_.end()) return 0;
+    assert(tenure->second.term == term && entry->runner == self_);
+    return tenure->second.lease_end_ms;
+}
+
+}  // namespace sedge::node

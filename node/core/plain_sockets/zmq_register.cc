@@ -1,0 +1,83 @@
+#include "node/core/plain_sockets/zmq_register.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "schema/codec/zmq_messages.h"
+
+namespace sedge::codec {
+
+template <>
+constexpr auto kFields<node::StoredEntry> =
+    Table{required("entry", &node::StoredEntry::definition), required("term", &node::StoredEntry::term),
+          optional("runner", &node::StoredEntry::runner), optional("home", &node::StoredEntry::home),
+          optional("must_wait", &node::StoredEntry::must_wait)};
+
+template <>
+constexpr auto kFields<node::ZmqRegister> =
+    Table{required("last_term", &node::ZmqRegister::last_term), required("entries", &node::ZmqRegister::entries)};
+
+}  // namespace sedge::codec
+
+namespace sedge::node {
+namespace {
+
+// Half of what a register holds. The rest is for runners with longer names.
+constexpr std::size_t kMaxZmqRegisterBytes = 32U << 10;
+
+}  // namespace
+
+bool StoredEntry::may_run_at(std::string_view node) const {
+    return definition.nodes.empty() || std::ranges::count(definition.nodes, node) != 0;
+}
+
+bool StoredEntry::needs_lease() const {
+    return definition.connects && (definition.socket == "sub" || definition.socket == "pub");
+}
+
+const StoredEntry* ZmqRegister::find(std::uint64_t term) const {
+    const auto found = std::ranges::find(entries, term, &StoredEntry::term);
+    return found == entries.end() ? nullptr : &*found;
+}
+
+Status ZmqRegister::add(ZmqDefinition definition, bool may_replace, const std::string& node) {
+    auto place =
+        std::ranges::find_if(entries, [&](const StoredEntry& each) { return each.definition.name >= definition.name; });
+    if (place == entries.end() || place->definition.name != definition.name) {
+        place = entries.emplace(place);
+    } else if (place->definition == definition) {
+        return {};
+    } else if (!may_replace) {
+        return {ErrorCode::invalid_config,
+                "the entry '" + definition.name + "' exists with other settings; --replace changes it"};
+    }
+    StoredEntry& entry = *place;
+    entry.definition = std::move(definition);
+    entry.term = ++last_term;
+    // A runner that may not stay passes the entry on by itself, when it has closed the socket.
+    if (!entry.definition.connects) {
+        entry = {entry.definition, entry.term};
+    } else if (entry.runner.empty()) {
+        entry.runner = entry.home = entry.may_run_at(node) ? node : entry.definition.nodes.front();
+    }
+    if (entries.size() <= limits::kMaxStoredZmqEntries && encode_zmq_register(*this).size() <= kMaxZmqRegisterBytes)
+        return {};
+    return {ErrorCode::invalid_config,
+            "a mesh stores at most " + std::to_string(limits::kMaxStoredZmqEntries) +
+                " entries, of 32 KB together; remove one, or put this one into a node's file"};
+}
+
+Buffer encode_zmq_register(const ZmqRegister& value) {
+    Buffer bytes;
+    MsgpackWriter writer(bytes);
+    codec::write_value(writer, value);
+    return bytes;
+}
+
+std::optional<ZmqRegister> decode_zmq_register(ByteView bytes) {
+    ZmqRegister value;
+    MsgpackReader reader(bytes);
+    return bytes.empty() || codec::read_value(reader, value) ? std::optional(std::move(value)) : std::nullopt;
+}
+
+}  // namespace sedge::node
