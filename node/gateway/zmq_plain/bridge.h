@@ -18,6 +18,8 @@ namespace sedge::gateway {
 
 // One call of Bridge::poll() moves at most this much, so that the event loop stays responsive.
 inline constexpr std::size_t kMaxRecordsPerPoll = 2'048, kMaxBytesPerPoll = 1U << 20;
+// A socket that is finishing does not report that its last bytes have left.
+inline constexpr std::uint64_t kStopLookMs = 5;
 
 // Events that an operator should hear of.
 struct Incidents {
@@ -30,6 +32,7 @@ struct BridgeStatus {
     std::uint64_t pending_records = 0;  // received but not stored yet; or sent but not delivered yet
     std::uint64_t dead_letters = 0;
     Incidents malformed;  // messages that cannot be records, and requests out of turn
+    Incidents forbidden;  // messages with a key that their sender may not write
     Incidents oversized;
     Incidents overflowed;       // messages that a slow subscriber did not get
     Incidents stalled_peers;    // times that the undelivered records of a peer went to the others

@@ -1,4 +1,4 @@
-// One [[zmq_in]] or [[zmq_out]] table of the configuration (docs/reference/zmq-sockets.md).
+// The settings of one plain socket, from a node's file or from the mesh (docs/reference/zmq-sockets.md).
 #pragma once
 
 #include <cstddef>
@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "node/gateway/zmq_plain/message_format.h"
+#include "schema/zmq_entries.h"
 
 namespace sedge::gateway {
 
@@ -36,7 +37,8 @@ struct ZmqEndpoint {
 std::string to_string(const ZmqEndpoint& endpoint);
 
 struct ZmqEntry {
-    std::string origin;  // for errors: `/etc/sedge/sedge.toml:12: [[zmq_in]] 1`
+    std::string stored_name;  // empty for an entry of a file
+    std::string origin;       // for errors: `/etc/sedge/sedge.toml:12: [[zmq_in]] 1`
     SocketKind socket = SocketKind::pull;
     bool is_in_table_of_inputs = false;  // REP is an input or an output
     bool binds = true;
@@ -54,9 +56,11 @@ struct ZmqEntry {
     std::uint32_t retries = kDefaultJobRetries;    // for workers
     std::string dead_letter;                       // for workers; empty: none
     std::uint64_t job_timeout_ms = 0;              // for workers; 0: none
+    std::optional<std::string> stop_reply;         // for REQ workers that wait when the socket closes
     std::optional<bool> curve;                     // the default depends on whether the node has keys
     std::string server_key;                        // for CURVE with connect: the path of a certificate, or a key in Z85
     std::string secret_key;                        // for CURVE: the path of the entry's own secret certificate
+    std::vector<ZmqSetting> given{};               // the optional keys, as they were written
 
     bool is_input() const {
         return socket == SocketKind::pull || socket == SocketKind::sub ||
@@ -76,8 +80,8 @@ struct ZmqEntry {
 std::string name_of(const ZmqEntry& entry);
 // Of all entries together.
 std::size_t max_peers_of(const std::vector<ZmqEntry>& entries);
-// The consumer group of an entry that has one. By default each entry of each node has its own, and so gets every
-// record.
+// The consumer group of an entry that has one. By default each entry has its own, and so gets every record. The
+// nodes that run a stored entry share that.
 std::string group_of(const ZmqEntry& entry, std::string_view node_name);
 // The entry's name in its group. It is the same after a restart.
 std::string member_of(const ZmqEntry& entry, std::string_view node_name);

@@ -3,13 +3,20 @@
 #include <algorithm>
 #include <utility>
 
+#include "schema/util/printable.h"
+
 namespace sedge::gateway {
 namespace {
 
-// A stop takes requests for so long, if they never pause.
+// A stop waits so long for each sender's next request.
 constexpr std::uint64_t kLastRequestsMs = 1'000;
-// The socket does not report that its last bytes have left.
-constexpr std::uint64_t kStopLookMs = 5;
+
+Status check_permitted_key(const ReceivedMessage& message, const RecordView& record) {
+    if (message.permitted == nullptr || message.permitted->matches(record.key)) return {};
+    return {ErrorCode::not_authorized, "user '" + std::string(message.user) + "' may not write " +
+                                           (record.key ? "the key '" + printable(excerpt(as_text(*record.key))) + "'"
+                                                       : "a message without a key")};
+}
 
 }  // namespace
 
@@ -22,12 +29,12 @@ InputBridge::InputBridge(RequestChannel& channel, PeerSocket& socket, const ZmqE
 }
 
 std::uint64_t InputBridge::poll(std::uint64_t now_ms, std::uint64_t wall_ms) {
-    if (replies_) replies_->send_replies();
+    if (replies_ && !is_stopping_) send_replies();
     const Received received = has_last_requests_ ? Received::all : receive(wall_ms);
     const std::uint64_t next_ms = producer_.poll(now_ms);
-    if (replies_) replies_->send_replies();
+    if (replies_) send_replies();
     const bool is_closing = replies_ && is_stopping_;
-    if (is_closing) close_answered(now_ms, received);
+    if (is_closing) close_idle(now_ms);
     return received == Received::up_to_poll_limit ? now_ms
                                                   : std::min(next_ms, is_closing ? now_ms + kStopLookMs : kNeverMs);
 }
@@ -55,9 +62,11 @@ void InputBridge::store(const ReceivedMessage& message) {
         body = body.subspan(envelope.size());
         request = replies_->add(message.peer, std::move(envelope));
     }
-    const Status status = reader_.read(body, record_);
+    Status status = reader_.read(body, record_);
+    if (status.ok()) status = check_permitted_key(message, record_);
     if (status.ok()) return producer_.add(record_, message.user, request);
-    malformed_ = {malformed_.count + 1, status.message};
+    Incidents& refused = status.code == ErrorCode::not_authorized ? forbidden_ : malformed_;
+    refused = {refused.count + 1, status.message};
     if (replies_) replies_->on_outcome(request, status);
 }
 
@@ -67,10 +76,17 @@ void InputBridge::stop() {
 }
 
 // A REQ socket waits for ever for a lost reply, but keeps a request that it makes without a connection. So each
-// connection ends right behind its last reply.
-void InputBridge::close_answered(std::uint64_t now_ms, Received received) {
+// connection ends together with a reply, when no request of it can be on its way.
+void InputBridge::send_replies() {
+    for (const PeerId peer : replies_->send_replies()) {
+        if (is_stopping_ && !replies_->waits_for(peer) && std::ranges::binary_search(socket_.peers(), peer))
+            socket_.close(peer);
+    }
+}
+
+void InputBridge::close_idle(std::uint64_t now_ms) {
     if (!last_requests_ms_) last_requests_ms_ = now_ms + kLastRequestsMs;
-    has_last_requests_ = has_last_requests_ || received == Received::all || now_ms >= *last_requests_ms_;
+    has_last_requests_ = now_ms >= *last_requests_ms_;
     if (!has_last_requests_) return;
     for (const PeerId peer : std::vector(socket_.peers())) {
         if (!replies_->waits_for(peer)) socket_.close(peer);
@@ -83,6 +99,7 @@ BridgeStatus InputBridge::status() const {
     status.records = counters.stored_records;
     status.pending_records = counters.queued_records;
     status.malformed = malformed_;
+    status.forbidden = forbidden_;
     if (counters.keyless_records != 0) {
         status.malformed = {malformed_.count + counters.keyless_records,
                             "the topic is compacted, so a message needs a key: a frame before the value, or the "

@@ -26,14 +26,15 @@ class InputBridge final : public Bridge {
 
     Received receive(std::uint64_t wall_ms);
     void store(const ReceivedMessage& message);
-    void close_answered(std::uint64_t now_ms, Received received);
+    void send_replies();
+    void close_idle(std::uint64_t now_ms);
 
     PeerSocket& socket_;
     MessageReader reader_;
     std::optional<PendingReplies> replies_;
     ProducerSession producer_;
     RecordView record_;
-    Incidents malformed_;
+    Incidents malformed_, forbidden_;
     bool is_stopping_ = false, has_last_requests_ = false;
     std::optional<std::uint64_t> last_requests_ms_;
 };

@@ -1,6 +1,7 @@
 #include "node/gateway/zmq_plain/job_bridge.h"
 
 #include <algorithm>
+#include <array>
 #include <cassert>
 #include <utility>
 
@@ -12,6 +13,7 @@ JobBridge::JobBridge(RequestChannel& channel, PeerSocket& socket, const ZmqEntry
       topic_(entry.topic),
       do_workers_ask_(entry.socket == SocketKind::rep),
       timeout_ms_(entry.job_timeout_ms),
+      stop_reply_(entry.stop_reply),
       group_(channel, group, entry.starts_at_end ? StartAt::end : StartAt::beginning),
       failures_(channel, queue_, {topic_, std::move(group.group), entry.retries, entry.dead_letter, {random_id}},
                 [this](JobId id) { finish(id); }),
@@ -25,14 +27,26 @@ std::uint64_t JobBridge::poll(std::uint64_t now_ms, std::uint64_t /*wall_ms*/) {
     end_late_jobs();
     follow_peers();
     has_more = start_jobs() || has_more;
-    const std::uint64_t next_ms = std::min(
-        {next_timeout_ms_, grace_.update(now_ms, has_workers(), group_), failures_.poll(now_ms), group_.poll(now_ms)});
+    const std::uint64_t next_ms =
+        std::min({next_timeout_ms_, dismiss_workers(), grace_.update(now_ms, has_workers(), group_),
+                  failures_.poll(now_ms), group_.poll(now_ms)});
     return has_more || assignment_version_ != group_.assignment_version() ? now_ms : next_ms;
 }
 
 void JobBridge::stop() {
     is_stopping_ = true;
     group_.stop();
+    if (stop_reply_) socket_.finish();
+}
+
+// A REQ socket would wait for ever. After a reply it asks again, and keeps that request for its next connection.
+std::uint64_t JobBridge::dismiss_workers() {
+    if (!is_stopping_ || !stop_reply_) return kNeverMs;
+    for (const auto& [peer, worker] : workers_) {
+        if (worker.is_idle) socket_.send(peer, message_of(worker.envelope, std::array{as_bytes(*stop_reply_)}));
+        if (worker.is_idle || group_.has_stopped()) socket_.close(peer);
+    }
+    return now_ms_ + kStopLookMs;
 }
 
 // --- Workers ---
@@ -83,20 +97,20 @@ void JobBridge::follow_peers() {
     std::erase_if(workers_, [&](const auto& each) { return is_gone(each.first); });
     std::erase_if(idle_, is_gone);
     for (const PeerId peer : known_peers_) {
-        Worker& worker = workers_[peer];
+        Worker& worker = workers_.try_emplace(peer, Worker{.started_ms = now_ms_}).first->second;
         if (!do_workers_ask_ && !worker.job && !worker.is_late) make_idle(peer, worker);
     }
 }
 
 bool JobBridge::has_workers() const {
-    return std::ranges::any_of(workers_, [](const auto& each) { return !each.second.is_late; });
+    return std::ranges::any_of(workers_, [](const auto& each) { return each.second.takes_jobs(); });
 }
 
 void JobBridge::on_lost(Worker& worker, std::string_view cause) {
     if (!worker.job) return;
     const JobId id = *std::exchange(worker.job, std::nullopt);
     const JobQueue::Job& job = queue_.jobs().at(id);
-    failures_.count_attempt(job, cause);
+    if (!is_stopping_) failures_.count_attempt(job, cause);
     if (!is_current(job)) return queue_.finish(id);
     failures_.may_try(job) ? queue_.put_back(id) : failures_.give_up(now_ms_, id);
 }
@@ -193,6 +207,12 @@ BridgeStatus JobBridge::status() const {
             keep_oldest(status.stall, Stall{worker.started_ms + timeout_ms_,
                                             "a worker has exceeded job_timeout, and gets no job until it answers; "
                                             "restart that worker"});
+        if (do_workers_ask_ && !worker.takes_jobs() && now_ms_ >= worker.started_ms + std::max(kLongJobMs, timeout_ms_))
+            keep_oldest(
+                status.stall,
+                Stall{worker.started_ms,
+                      "a worker has not asked for a job since it connected. It may wait for "
+                      "the reply to a request that a restart has lost; restart that worker, and give it a time-out"});
         if (!worker.job) continue;
         ++status.pending_records;
         if (timeout_ms_ != 0 || now_ms_ < worker.started_ms + kLongJobMs) continue;

@@ -35,7 +35,7 @@ class JobBridge final : public Bridge {
     std::uint64_t poll(std::uint64_t now_ms, std::uint64_t wall_ms) override;
     void on_access_changed() override { failures_.on_access_changed(); }
     void stop() override;
-    bool has_stopped() const override { return group_.has_stopped(); }
+    bool has_stopped() const override { return group_.has_stopped() && (!stop_reply_ || socket_.has_finished()); }
     BridgeStatus status() const override;
 
   private:
@@ -44,7 +44,9 @@ class JobBridge final : public Bridge {
         bool is_idle = false;
         bool is_late = false;  // a REP worker whose job was taken away, and that has yet to answer it
         std::optional<JobId> job{};
-        std::uint64_t started_ms = 0;
+        std::uint64_t started_ms = 0;  // of its job; before the first, of its connection
+
+        bool takes_jobs() const { return is_idle || job.has_value(); }
     };
 
     bool receive();
@@ -54,6 +56,7 @@ class JobBridge final : public Bridge {
     void follow_peers();
     void on_lost(Worker& worker, std::string_view cause);
     void end_late_jobs();
+    std::uint64_t dismiss_workers();
     void follow_assignment();
     bool has_workers() const;
     bool has_jobs_to_hand_over() const;
@@ -65,6 +68,7 @@ class JobBridge final : public Bridge {
     const std::string topic_;
     const bool do_workers_ask_;  // they are REQ sockets
     const std::uint64_t timeout_ms_;
+    const std::optional<std::string> stop_reply_;
     GroupSession group_;
     IdleGrace grace_;
     JobQueue queue_;

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "node/gateway/zmq_plain/outgoing_message.h"
+#include "schema/keys/record_matcher.h"
 
 namespace sedge::gateway {
 
@@ -17,8 +18,9 @@ using PeerId = std::uint64_t;
 
 struct ReceivedMessage {
     PeerId peer = 0;
-    std::span<const ByteView> frames;  // at least one
-    std::string_view user{};           // empty: the peer has not logged in
+    std::span<const ByteView> frames;       // at least one
+    std::string_view user{};                // empty: the peer has not logged in
+    const KeyMatcher* permitted = nullptr;  // the keys that the user may write; nullptr: all
 };
 
 // For an entry that waits for deliveries: how far the messages to one peer have come.
@@ -39,7 +41,7 @@ class PeerSocket {
     // receives subscriptions, if its entry follows them.
     virtual std::optional<ReceivedMessage> receive() = 0;
     // Takes no new peers. PULL and SUB also tell the present ones to stop sending; what they have sent can still be
-    // received.
+    // received. REP and REQ hold their next messages for a moment, so that those leave together with a close().
     virtual void finish() = 0;
     // After finish(): every connection has ended.
     virtual bool has_finished() const = 0;

@@ -31,8 +31,8 @@ void PendingReplies::on_outcome(std::uint64_t number, const Status& outcome) {
     with_outcomes_.insert(request.peer);
 }
 
-void PendingReplies::send_replies() {
-    for (const PeerId peer : std::exchange(with_outcomes_, {})) {
+std::set<PeerId> PendingReplies::send_replies() {
+    for (const PeerId peer : with_outcomes_) {
         limit_unread(peer);
         std::deque<std::uint64_t>& numbers = numbers_.at(peer);
         for (; !numbers.empty() && requests_.at(numbers.front()).outcome; numbers.pop_front()) {
@@ -42,6 +42,7 @@ void PendingReplies::send_replies() {
         }
         if (numbers.empty()) numbers_.erase(peer);
     }
+    return std::exchange(with_outcomes_, {});
 }
 
 void PendingReplies::send_reply(const Waiting& request) {

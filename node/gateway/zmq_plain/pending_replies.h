@@ -29,7 +29,8 @@ class PendingReplies {
     // Returns the request's number, which is not 0.
     std::uint64_t add(PeerId peer, Envelope envelope);
     void on_outcome(std::uint64_t number, const Status& outcome);
-    void send_replies();
+    // Returns the peers whose requests have got outcomes since the last call.
+    std::set<PeerId> send_replies();
     bool waits_for(PeerId peer) const { return numbers_.contains(peer); }
 
   private:

@@ -4,6 +4,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "node/core/base/principal.h"
 #include "node/io/zmq/zap_handler.h"
@@ -14,7 +15,8 @@ class UserQuotas;
 
 struct Identity {
     Principal principal;
-    std::string user;  // for the log
+    std::string user;                 // for the log
+    std::vector<std::string> keys{};  // at a plain socket, the filters of those that it may write; empty: all
 };
 
 struct Admission {

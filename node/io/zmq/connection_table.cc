@@ -143,7 +143,10 @@ std::vector<ConnectionNumber> ConnectionTable::revoke_invalid() {
     for (auto& [number, connection] : connections_) {
         if (!connection.key || connection.is_refused) continue;
         const auto identity = authenticate(*connection.key);
-        if (identity && identity->principal == connection.identity.principal) continue;
+        if (identity && identity->principal == connection.identity.principal) {
+            connection.identity.keys = identity->keys;
+            continue;
+        }
         refuse(connection, Refusal::revoked, connection.key);
         revoked.push_back(number);
     }

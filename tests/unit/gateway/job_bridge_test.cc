@@ -191,9 +191,25 @@ TEST_CASE("a partition changes its node only after its started jobs, however lon
     CHECK(workers.back().await() == "new");
 }
 
-TEST_CASE("under faults every job is finished or a dead letter, and no key runs twice at once", "[jobs]") {
+TEST_CASE("a worker that never asks holds no partition, and health names it", "[jobs]") {
+    BridgedMesh world(3);
+    world.create_topic(1);
+    auto& silent = world.add(entry_for_workers(), 0);
+    silent.socket.connect();
+    world.pass(JobBridge::kLongJobMs);
+    world.produce("k", "1");
+    CHECK(Asker(world, world.add(entry_for_workers(), 1).socket).await() == "1");
+    silent.socket.has_news = true;
+    world.step();
+    CHECK_THAT(trouble_of(silent), Catch::Contains("has not asked"));
+}
+
+enum class JobBug : std::uint8_t { none, disconnect_finishes_job, letter_is_not_awaited };
+
+// Returns whether every job is finished or a dead letter.
+bool loses_no_job(std::uint64_t seed, JobBug bug) {
     constexpr std::size_t kJobs = 150, kKeys = 6;
-    node::Random random(GENERATE(range<std::uint64_t>(1, 9)));
+    node::Random random(seed);
     BridgedMesh world(3);
     world.create_topic(2);
     world.ask(CreateTopicRequest{"failed", 1, 3, {}});
@@ -201,6 +217,7 @@ TEST_CASE("under faults every job is finished or a dead letter, and no key runs 
     ZmqEntry entry = entry_for_workers();
     entry.retries = 1;
     entry.dead_letter = "failed";
+    world.acknowledges_early = bug == JobBug::letter_is_not_awaited;
     BridgedMesh::Gateway* rep = &world.add(entry);
     std::list<std::pair<Asker, std::string>> workers;
     std::set<std::string> done;
@@ -213,8 +230,10 @@ TEST_CASE("under faults every job is finished or a dead letter, and no key runs 
             if (job.empty()) return false;
             REQUIRE(keys.insert(std::stoul(job) % kKeys).second);
             if (random.below(80) != 0) return false;
-            if (has_faults && random.below(5) == 0) return worker.end(), true;
-            done.insert(std::exchange(job, ""));
+            const bool dies = has_faults && random.below(5) == 0;
+            if (dies && bug != JobBug::disconnect_finishes_job) return worker.end(), true;
+            if (!dies) done.insert(job);
+            job.clear();
             return worker.ask(), false;
         });
         world.step();
@@ -235,7 +254,18 @@ TEST_CASE("under faults every job is finished or a dead letter, and no key runs 
     }
     CHECK(world.committed() == kJobs);
     for (const PlainRecord& each : world.records_of("failed")) done.emplace(as_text(each.value.value()));
-    CHECK(done.size() == kJobs);
+    return done.size() == kJobs;
+}
+
+TEST_CASE("under faults every job is finished or a dead letter, and no key runs twice at once", "[jobs]") {
+    CHECK(loses_no_job(GENERATE(range<std::uint64_t>(1, 9)), JobBug::none));
+}
+
+TEST_CASE("the same run finds a job that is committed early", "[jobs]") {
+    const JobBug bug = GENERATE(JobBug::disconnect_finishes_job, JobBug::letter_is_not_awaited);
+    bool is_found = false;
+    for (std::uint64_t seed = 1; seed < 100 && !is_found; ++seed) is_found = !loses_no_job(seed, bug);
+    CHECK(is_found);
 }
 
 }  // namespace

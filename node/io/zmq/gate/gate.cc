@@ -62,6 +62,10 @@ void Gate::end_output() {
     network_.post([port = port_] { port->end_output(); });
 }
 
+void Gate::cork_output() {
+    network_.call([this] { port_->cork_output(); });
+}
+
 void Gate::stop_listening() {
     network_.call([this] { port_->stop_listening(); });
 }

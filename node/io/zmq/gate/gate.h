@@ -46,6 +46,9 @@ class Gate {
     void adopt(int fd);
     // Shuts down the sending side of every connection, which asks the peers to close.
     void end_output();
+    // From now on, small output to a TCP peer waits up to 200 ms, so that it can share a packet with the connection's
+    // end.
+    void cork_output();
     // The listeners' addresses are free when this returns.
     void stop_listening();
     // Waits until libzmq has closed all connections and their last bytes are sent.

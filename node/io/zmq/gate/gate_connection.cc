@@ -1,6 +1,8 @@
 #include "node/io/zmq/gate/gate_connection.h"
 
 #include <linux/sockios.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/ioctl.h>
 
 #include <asio/read.hpp>
@@ -170,6 +172,11 @@ void GateConnection::shut_down_outer() {
     outer_.shutdown(asio::socket_base::shutdown_send, ignored);
 }
 
+void GateConnection::cork_outer() {
+    const int is_on = 1;
+    is_corked_ = ::setsockopt(outer_.native_handle(), IPPROTO_TCP, TCP_CORK, &is_on, sizeof is_on) == 0;
+}
+
 void GateConnection::shut_down_inner() {
     asio::error_code ignored;
     inner_.shutdown(asio::socket_base::shutdown_send, ignored);
@@ -193,6 +200,7 @@ void GateConnection::close() {
     greeter_.reset();
     receipts_.clear();
     if (lent_frames_) lent_frames_->close();
+    if (is_corked_) shut_down_outer();  // with unread input, closing alone would drop the corked bytes
     asio::error_code ignored;
     outer_.close(ignored);
     inner_.close(ignored);

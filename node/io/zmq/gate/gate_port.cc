@@ -62,6 +62,10 @@ void GatePort::end_output() {
     for (const auto& [number, entry] : entries_) entry.connection->shut_down_outer();
 }
 
+void GatePort::cork_output() {
+    for (const auto& [number, entry] : entries_) entry.connection->cork_outer();
+}
+
 void GatePort::on_greeted(ConnectionNumber number, std::optional<Protection> protection) {
     Entry& entry = entries_.at(number);
     if (protection) entry.listener = InnerListener::open(context_);

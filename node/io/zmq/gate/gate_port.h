@@ -27,6 +27,7 @@ class GatePort final : public GateConnection::Owner, public std::enable_shared_f
     // For a connection that this node has made. libzmq exchanges the greeting itself.
     void adopt(StreamSocket outer);
     void end_output();
+    void cork_output();
     void dial(std::shared_ptr<GateDialer> dialer);
     void delay_dial(std::chrono::milliseconds delay);
     // Closes the listeners, and the connections that libzmq has not attached to.
