@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "node/core/access/revocation_keeper.h"
+#include "node/core/access/user_directory.h"
 #include "node/core/links/link_board.h"
 #include "node/core/log/compacted/compacted_copies.h"
 #include "node/core/log/epoch_jump.h"
@@ -198,7 +199,7 @@ Status Node::open_ports() {
     if (!peers.ok()) return peers.status();
     peers_ = std::move(peers).value();
     stream_ = std::make_unique<StreamTransport>(*peers_, config_.stream_address(), limits.subscribers);
-    if (auto status = open_plain_port(limits.plain_share); !status.ok()) return status;
+    if (auto status = open_plain_port(limits); !status.ok()) return status;
     return open_listeners(limits.kafka, limits.mqtt);
 }
 
@@ -223,10 +224,9 @@ std::string Node::listener_address(std::string_view name) const {
     return "off";
 }
 
-Status Node::open_plain_port(double share_of_peers) {
-    if (config_.zmq_entries.empty()) return {};
-    auto plain = ZmqPlainPort::open(
-        network_, {config_.zmq_entries, directory_->identity().node_name, config_.security, share_of_peers, &quotas_});
+Status Node::open_plain_port(const ConnectionLimits& limits) {
+    auto plain = ZmqPlainPort::open(network_, {config_, directory_->identity().node_name, limits.plain_share,
+                                               std::bind_front(reserve_plain_peers, limits), &quotas_});
     if (!plain.ok()) return plain.status();
     plain_ = std::move(plain).value();
     return {};
@@ -238,7 +238,7 @@ Admission Node::client_admission() {
     admission.authenticate = [this](const CurveKey& key) -> std::optional<Identity> {
         const auto principal = broker_->authenticate(key);
         if (!principal) return std::nullopt;
-        return Identity{*principal, broker_->user_name(*principal)};
+        return Identity{*principal, std::string(broker_->users().name_of(*principal))};
     };
     admission.knows_all_keys = [this] { return broker_->knows_users(clock_.now()); };
     admission.quotas = &quotas_;
@@ -247,7 +247,7 @@ Admission Node::client_admission() {
 
 std::optional<UserQuotas::Profile> Node::quota_profile(const Principal& principal) const {
     if (principal.kind != Principal::Kind::user || !broker_->is_valid(principal)) return std::nullopt;
-    return UserQuotas::Profile{broker_->user_name(principal), broker_->quota(principal)};
+    return UserQuotas::Profile{std::string(broker_->users().name_of(principal)), broker_->users().quota_of(principal)};
 }
 
 // Only a node with keys has users, and with them quotas.
@@ -348,11 +348,8 @@ void Node::create_loop() {
         if (remark.event == kRemovedEvent) request_stop();
     };
     links_ = std::make_unique<LinkPort>(network_, broker_->links());
-    std::vector<ClientPort*> ports{pace_clients(), links_.get()};
-    if (plain_) {
-        plain_->attach(*broker_);
-        ports.push_back(plain_.get());
-    }
+    plain_->attach(*broker_);
+    std::vector<ClientPort*> ports{pace_clients(), links_.get(), plain_.get()};
     for (const auto& each : listeners_) ports.push_back(each->attach(*broker_, directory_->identity().mesh_id));
     const std::lock_guard lock(loop_mutex_);
     loop_ = std::make_unique<EventLoop>(options, std::move(hooks), *broker_, *journal_, std::move(ports), waker_,
@@ -366,7 +363,7 @@ bool Node::run() {
     const bool is_clean = loop_->run();
     passwords_.stop();
     listeners_.clear();
-    if (plain_) plain_->report_stop();
+    plain_->report_stop();
     plain_.reset();
     links_.reset();
     paced_clients_.reset();
@@ -424,7 +421,7 @@ void Node::housekeeping(Now now) {
     const auto disk_free_bytes = sampled_bytes == UINT64_MAX ? std::nullopt : std::optional(sampled_bytes);
     if (disk_free_bytes) broker_->on_free_space(*disk_free_bytes);
     report_key_mismatches();
-    if (plain_) plain_->report(now.monotonic_ms);
+    plain_->report(now);
     report_limits(now, transport_limits_.uses(clients, peers));
     report_segment_wait(now);
     broker_->on_problems("tls", certificates_.problems(now.wall_ms, directory_->identity().node_name));
@@ -436,7 +433,7 @@ void Node::housekeeping(Now now) {
         metrics.insert(metrics.end(), more.begin(), more.end());
         add_security_metrics(
             {{"client", clients.incoming}, {"peer", peers.incoming}, {"stream", stream_->port_statistics()}}, metrics);
-        if (plain_) plain_->add_metrics(metrics);
+        plain_->add_metrics(metrics);
         quotas_.add_metrics(metrics);
         add_listener_metrics(now, metrics);
         add_operator_metrics(problems, disk_free_bytes, metrics);
@@ -463,7 +460,7 @@ void Node::add_listener_metrics(Now now, std::vector<Metric>& metrics) const {
 }
 
 void Node::report_limits(Now now, std::vector<LimitUse> uses) {
-    if (plain_) plain_->add_limit_uses(uses);
+    plain_->add_limit_uses(uses);
     for (const auto& each : listeners_) each->add_limit_uses(uses);
     broker_->on_limit_uses(now, std::move(uses));
     std::vector<HealthProblem> problems;

@@ -86,7 +86,7 @@ class Node {
     Status open_ports();
     Admission client_admission();
     Status open_listeners(std::size_t kafka_connections, std::size_t mqtt_sockets);
-    Status open_plain_port(double share_of_peers);
+    Status open_plain_port(const ConnectionLimits& limits);
     std::optional<UserQuotas::Profile> quota_profile(const Principal& principal) const;
     ClientPort* pace_clients();
     std::string listener_address(std::string_view name) const;
@@ -124,7 +124,7 @@ class Node {
     std::unique_ptr<FetchPacer> paced_clients_;  // only on a node with keys
     std::unique_ptr<PeerTransport> peers_;
     std::unique_ptr<StreamTransport> stream_;
-    std::unique_ptr<ZmqPlainPort> plain_;  // null without [[zmq_in]] and [[zmq_out]]
+    std::unique_ptr<ZmqPlainPort> plain_;
     std::unique_ptr<LinkPort> links_;
     std::vector<StreamListener::Handle> listeners_;  // of HTTP, Kafka and MQTT, as far as they are on
     std::mutex loop_mutex_;                          // orders request_stop() with the creation of the loop

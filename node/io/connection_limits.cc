@@ -35,7 +35,8 @@ ConnectionLimits reserve_connections(std::size_t wanted_clients, std::size_t wan
     const std::size_t left = available - kafka;
     const std::size_t mqtt = std::min(wanted_mqtt, std::max(left / 2, left - std::min(wanted, left)));
     const std::size_t descriptors = left - mqtt;
-    if (descriptors >= wanted) return {wanted_clients, kMaxIncomingPeers, StreamPort::kMaxConnections, 1, kafka, mqtt};
+    if (descriptors >= wanted)
+        return {wanted_clients, kMaxIncomingPeers, StreamPort::kMaxConnections, 1, kafka, mqtt, wanted + kafka + mqtt};
     const std::size_t connections =
         (descriptors - std::min(kReservedDescriptors, descriptors / 4)) / kDescriptorsPerConnection;
     const std::size_t from_nodes = std::min(kMaxFromNodes, connections / 4);
@@ -57,7 +58,15 @@ ConnectionLimits reserve_connections(std::size_t wanted_clients, std::size_t wan
     }
     const double plain_share =
         plain < wanted_plain ? static_cast<double>(plain) / static_cast<double>(wanted_plain) : 1;
-    return {clients, peers, from_nodes - peers, plain_share, kafka, mqtt};
+    return {clients, peers, from_nodes - peers, plain_share, kafka, mqtt, available};
+}
+
+// An entry leaves most spare descriptors to later ones. Its least peers come out of the reserve for other nodes.
+std::size_t reserve_plain_peers(const ConnectionLimits& limits, std::size_t granted, std::size_t wanted) {
+    constexpr std::size_t kEach = kConnectionsPerPlainPeer * kDescriptorsPerConnection, kLeastPeers = 32, kShares = 4;
+    const std::size_t taken = limits.descriptors + kEach * granted;
+    const std::size_t available = reserve_descriptors(taken + kShares * kEach * wanted);
+    return std::min(wanted, std::max(kLeastPeers, (available - std::min(taken, available)) / kEach / kShares));
 }
 
 }  // namespace sedge::node

@@ -31,12 +31,15 @@ Result<CurveKeys> own_keys_of(const gateway::ZmqEntry& entry, const SocketSecuri
 Result<CurveKey> server_key_of(const gateway::ZmqEntry& entry) {
     if (entry.server_key.empty()) {
         return invalid_config(std::string(entry.curve ? "CURVE needs" : "the node is secured, so the socket needs") +
-                              " the peer's public key: add server_key = \"FILE\", or curve = false for plain text");
+                              " the peer's public key: add " +
+                              (entry.stored_name.empty() ? R"(server_key = "FILE", or curve = false)"
+                                                         : "-c server_key=KEY, or -c curve=false") +
+                              " for plain text");
     }
     // A path of 40 characters can be valid Z85 too.
     const auto key = key_from_z85(entry.server_key);
     const bool is_file = entry.server_key.ends_with(".key") || ::access(entry.server_key.c_str(), F_OK) == 0;
-    if (key && !is_file) return *key;
+    if (key && (!is_file || !entry.stored_name.empty())) return *key;
     auto read = read_public_file(entry.server_key);
     return read.ok() ? read : invalid_config("server_key: " + read.status().message);
 }
@@ -48,7 +51,8 @@ Result<EntrySecurity> entry_security(const gateway::ZmqEntry& entry, const Socke
     if (!entry.curve.value_or(node.keys.has_value())) return security;
     if (entry.binds && entry.secret_key.empty()) {
         if (!node.keys) {
-            return invalid_config("CURVE needs a key: start the node with --mesh-secret, or add secret_key = \"FILE\"");
+            return invalid_config(std::string("CURVE needs a key: start the node with --mesh-secret") +
+                                  (entry.stored_name.empty() ? R"(, or add secret_key = "FILE")" : ""));
         }
         security.server = node;
         security.server.allows_plain = node.allows_plain && !entry.curve;

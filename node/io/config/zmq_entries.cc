@@ -25,6 +25,10 @@ bool endpoints_collide(const ZmqEndpoint& a, const ZmqEndpoint& b) {
            (numeric(a.host) == numeric(b.host) || is_every_address(a.host) || is_every_address(b.host));
 }
 
+Status address_taken(const ZmqEntry& entry, const std::string& user) {
+    return invalid_config("cannot bind " + to_string(entry.endpoint) + ": the address is taken by " + user);
+}
+
 // Each with the name of its user.
 std::vector<std::pair<ZmqEndpoint, std::string>> own_endpoints(const NodeConfig& config) {
     std::vector<std::pair<ZmqEndpoint, std::string>> endpoints;
@@ -76,6 +80,7 @@ std::string show_zmq_entry(const ZmqEntry& entry, const NodeConfig& config) {
     if (entry.has_workers()) add("retries", std::to_string(entry.retries));
     if (!entry.dead_letter.empty()) add("dead_letter", toml_string(entry.dead_letter));
     if (entry.job_timeout_ms != 0) add("job_timeout", toml_string(std::to_string(entry.job_timeout_ms) + "ms"));
+    if (entry.stop_reply) add("stop_reply", toml_string(*entry.stop_reply));
     if (entry.has_group()) {
         add("group", toml_string(group_of(entry, config.name)));
         add("start", toml_string(entry.starts_at_end ? "end" : "beginning"));
@@ -88,23 +93,29 @@ std::string show_zmq_entry(const ZmqEntry& entry, const NodeConfig& config) {
 
 }  // namespace
 
+Status check_beside(const ZmqEntry& entry, std::span<const ZmqEntry> others) {
+    for (const ZmqEntry& other : others) {
+        if (name_of(other) == name_of(entry) && other.topic == entry.topic)
+            return invalid_config("has the same socket, address and topic as " + other.origin);
+        if (entry.binds && other.binds && endpoints_collide(other.endpoint, entry.endpoint))
+            return address_taken(entry, other.origin);
+    }
+    return {};
+}
+
+Status check_at_node(const ZmqEntry& entry, const NodeConfig& config, std::span<const ZmqEntry> others) {
+    if (const auto security = entry_security(entry, config.security); !security.ok()) return security.status();
+    for (const auto& [endpoint, user] : own_endpoints(config)) {
+        if (entry.binds && endpoints_collide(endpoint, entry.endpoint)) return address_taken(entry, user);
+    }
+    return check_beside(entry, others);
+}
+
 Status check_zmq_entries(const NodeConfig& config) {
-    auto bound = own_endpoints(config);
-    for (const ZmqEntry& entry : config.zmq_entries) {
-        const auto fail = [&](const std::string& cause) { return invalid_config(entry.origin + ": " + cause); };
-        if (const auto security = entry_security(entry, config.security); !security.ok()) {
-            return fail(security.status().message);
-        }
-        const ZmqEntry& first = *std::ranges::find_if(config.zmq_entries, [&](const ZmqEntry& other) {
-            return name_of(other) == name_of(entry) && other.topic == entry.topic;
-        });
-        if (&first != &entry) return fail("has the same socket, address and topic as " + first.origin);
-        if (!entry.binds) continue;
-        for (const auto& [endpoint, user] : bound) {
-            if (!endpoints_collide(endpoint, entry.endpoint)) continue;
-            return fail("cannot bind " + to_string(entry.endpoint) + ": the address is taken by " + user);
-        }
-        bound.emplace_back(entry.endpoint, entry.origin);
+    const std::span<const ZmqEntry> entries(config.zmq_entries);
+    for (std::size_t i = 0; i < entries.size(); ++i) {
+        const Status status = check_at_node(entries[i], config, entries.first(i));
+        if (!status.ok()) return invalid_config(entries[i].origin + ": " + status.message);
     }
     return {};
 }

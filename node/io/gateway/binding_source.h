@@ -25,7 +25,7 @@ class BindingSource final : public PeerSource {
     std::uint64_t poll(std::uint64_t now_ms) override;
     void stop() override { gate_.stop_listening(); }
     std::vector<ConnectionNumber> take_revoked() override { return connections_.revoke_invalid(); }
-    std::string user_of(ConnectionNumber connection) override { return connections_.find(connection)->identity.user; }
+    Identity identity_of(ConnectionNumber connection) override { return connections_.find(connection)->identity; }
     std::uint64_t failed_handshakes() const override { return connections_.statistics().handshakes_failed; }
 
   private:

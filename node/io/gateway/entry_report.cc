@@ -10,7 +10,6 @@ namespace {
 
 // Longer than a change of leader takes.
 constexpr std::uint64_t kEntryStuckAfterMs = 3'000;
-constexpr std::uint64_t kEntryDroppingForMs = 3'600'000;
 constexpr std::uint64_t kEntryLogIntervalMs = 10'000;
 
 void track_since(std::optional<std::uint64_t>& since_ms, bool holds, std::uint64_t now_ms) {
@@ -28,11 +27,13 @@ EntryReport::EntryReport(const gateway::ZmqEntry& entry)
 void EntryReport::update(std::uint64_t now_ms, gateway::BridgeStatus bridge, PlainSocket::Statistics socket) {
     now_ms_ = now_ms;
     note_drops(bridge);
+    if (bridge.records != bridge_.records) last_record_ms_ = now_ms;
     bridge_ = std::move(bridge);
     socket_ = std::move(socket);
     track_since(without_peer_since_ms_, socket_.peers == 0, now_ms);
     track_since(refused_since_ms_, socket_.trouble.is_refusal, now_ms);
     log("zmq_malformed", bridge_.malformed, malformed_);
+    log("zmq_forbidden", bridge_.forbidden, forbidden_);
     log("zmq_too_large", bridge_.oversized, oversized_);
     log("zmq_slow_subscriber", bridge_.overflowed, overflowed_);
     log("zmq_stalled_peer", bridge_.stalled_peers, stalled_peers_);
@@ -48,17 +49,18 @@ void EntryReport::update(std::uint64_t now_ms, gateway::BridgeStatus bridge, Pla
 void EntryReport::note_drops(const gateway::BridgeStatus& fresh) {
     using Status = gateway::BridgeStatus;
     if (now_ms_ >= dropping_until_ms_) recent_drops_ = 0;
-    for (const auto kind : {&Status::malformed, &Status::oversized, &Status::overflowed, &Status::discontinuities}) {
+    for (const auto kind :
+         {&Status::malformed, &Status::forbidden, &Status::oversized, &Status::overflowed, &Status::discontinuities}) {
         if ((fresh.*kind).count <= (bridge_.*kind).count) continue;
         recent_drops_ += (fresh.*kind).count - (bridge_.*kind).count;
         drop_cause_ = (fresh.*kind).last_cause;
-        dropping_until_ms_ = now_ms_ + kEntryDroppingForMs;
+        dropping_until_ms_ = now_ms_ + kDroppingForMs;
     }
 }
 
 void EntryReport::lift_log_limits() {
-    for (LoggedCount* each :
-         {&malformed_, &oversized_, &overflowed_, &stalled_peers_, &discontinuities_, &cut_off_, &dead_letters_}) {
+    for (LoggedCount* each : {&malformed_, &forbidden_, &oversized_, &overflowed_, &stalled_peers_, &discontinuities_,
+                              &cut_off_, &dead_letters_}) {
         each->next_line_ms = 0;
     }
 }
@@ -76,12 +78,32 @@ bool EntryReport::has_lasted(std::optional<std::uint64_t> since_ms) const {
     return since_ms && now_ms_ >= *since_ms + kEntryStuckAfterMs;
 }
 
+std::string EntryReport::subject() const {
+    return (entry_.stored_name.empty() ? "" : entry_.stored_name + ": ") + name_ + " (topic " + entry_.topic + ")";
+}
+
+std::string EntryReport::stuck_cause() const {
+    if (bridge_.stall && has_lasted(bridge_.stall->since_ms)) return bridge_.stall->cause;
+    return has_lasted(refused_since_ms_) ? socket_.trouble.cause : "";
+}
+
+ZmqSocketStatus EntryReport::status() const {
+    const std::string stuck = stuck_cause();
+    return {.state = std::string(stuck.empty() ? socket_state::kRunning : socket_state::kStuck),
+            .cause = stuck.empty() ? socket_.trouble.cause : stuck,
+            .peers = socket_.peers,
+            .records = bridge_.records,
+            .pending = bridge_.pending_records,
+            .dropped =
+                bridge_.malformed.count + bridge_.forbidden.count + bridge_.oversized.count + bridge_.overflowed.count,
+            .dead_letters = bridge_.dead_letters,
+            .idle_ms = last_record_ms_ ? std::optional(now_ms_ - *last_record_ms_) : std::nullopt};
+}
+
 void EntryReport::add_health(std::vector<HealthProblem>& problems, std::vector<HealthProblem>& notes) const {
-    if (bridge_.stall && has_lasted(bridge_.stall->since_ms)) {
-        problems.push_back({HealthKind("zmq_stuck"), subject(), bridge_.stall->cause});
-    } else if (has_lasted(refused_since_ms_)) {
-        problems.push_back({HealthKind("zmq_stuck"), subject(), socket_.trouble.cause});
-    }
+    if (!exposure_.empty()) notes.push_back({HealthKind("zmq_unprotected"), subject(), exposure_});
+    if (std::string cause = stuck_cause(); !cause.empty())
+        problems.push_back({HealthKind("zmq_stuck"), subject(), std::move(cause)});
     if (recent_drops_ > 0) {
         problems.push_back({HealthKind("zmq_dropping"), subject(),
                             "the socket has dropped or skipped messages " + std::to_string(recent_drops_) +
@@ -93,7 +115,8 @@ void EntryReport::add_health(std::vector<HealthProblem>& problems, std::vector<H
     } else if (entry_.has_group()) {
         notes.push_back({HealthKind("zmq_no_peer"), subject(),
                          std::string("no ") + counterpart_of(entry_.socket) +
-                             " socket is connected, so the records wait in the topic"});
+                             (entry_.stored_name.empty() ? " socket is connected, so the records wait in the topic"
+                                                         : " socket is connected to this node")});
     }
 }
 
@@ -119,8 +142,12 @@ void EntryReport::add_metrics(std::vector<Metric>& metrics) const {
     add("sedge_zmq_peers", "Connected peers of a plain socket", socket_.peers);
     add("sedge_zmq_handshakes_failed_total", "Failed handshakes of a plain socket", socket_.failed_handshakes);
     add("sedge_zmq_cut_off_total", "Peers of a plain socket that were disconnected at a limit", socket_.gate.cut_off);
+    if (last_record_ms_)
+        add("sedge_zmq_idle_seconds", "Time since a plain socket has last stored or sent a record",
+            (now_ms_ - *last_record_ms_) / 1'000);
     if (entry_.is_input()) {
         add_dropped(bridge_.malformed, "malformed");
+        add_dropped(bridge_.forbidden, "forbidden");
         add_dropped(bridge_.oversized, "too_large");
         return;
     }

@@ -1,4 +1,4 @@
-// What an operator learns about one [[zmq_in]] or [[zmq_out]] entry: log lines, health and metrics. Event loop only.
+// What an operator learns about one entry of a plain socket: log lines, health and metrics. Event loop only.
 #pragma once
 
 #include <cstdint>
@@ -17,11 +17,16 @@ namespace sedge::node {
 
 class EntryReport {
   public:
+    // How long health shows that messages were dropped.
+    static constexpr std::uint64_t kDroppingForMs = 3'600'000;
+
     // `entry` must outlive the report.
     explicit EntryReport(const gateway::ZmqEntry& entry);
 
     // About once a second. Logs what has happened since, at a bounded rate.
     void update(std::uint64_t now_ms, gateway::BridgeStatus bridge, PlainSocket::Statistics socket);
+    // See exposure_note().
+    void set_exposure(std::string note) { exposure_ = std::move(note); }
     // The next update() logs everything that has not been logged.
     void lift_log_limits();
 
@@ -30,7 +35,9 @@ class EntryReport {
     void add_metrics(std::vector<Metric>& metrics) const;
     // Empty unless the entry binds.
     std::optional<LimitUse> peer_use() const;
-    std::string subject() const { return name_ + " (topic " + entry_.topic + ")"; }
+    // Without the node's name.
+    ZmqSocketStatus status() const;
+    std::string subject() const;
 
   private:
     struct LoggedCount {
@@ -40,6 +47,8 @@ class EntryReport {
 
     void log(std::string_view event, const gateway::Incidents& incidents, LoggedCount& logged) const;
     void note_drops(const gateway::BridgeStatus& fresh);
+    // Empty if the entry is not stuck.
+    std::string stuck_cause() const;
     bool has_lasted(std::optional<std::uint64_t> since_ms) const;
 
     const gateway::ZmqEntry& entry_;
@@ -49,10 +58,11 @@ class EntryReport {
     gateway::BridgeStatus bridge_;
     PlainSocket::Statistics socket_;
     std::optional<std::uint64_t> without_peer_since_ms_;
-    std::optional<std::uint64_t> refused_since_ms_;
+    std::optional<std::uint64_t> refused_since_ms_, last_record_ms_;
     std::uint64_t recent_drops_ = 0, dropping_until_ms_ = 0;
-    std::string drop_cause_;
-    LoggedCount malformed_, oversized_, overflowed_, stalled_peers_, discontinuities_, cut_off_, dead_letters_;
+    std::string drop_cause_, exposure_;
+    LoggedCount malformed_, forbidden_, oversized_, overflowed_, stalled_peers_, discontinuities_, cut_off_,
+        dead_letters_;
     LimitLog peer_limit_;
 };
 

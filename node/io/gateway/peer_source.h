@@ -6,6 +6,7 @@
 #include <vector>
 #include <zmq.hpp>
 
+#include "node/io/zmq/admission.h"
 #include "node/io/zmq/gate/gate.h"
 
 namespace sedge::node {
@@ -33,7 +34,7 @@ class PeerSource {
     // The connections whose users have lost their permission.
     virtual std::vector<ConnectionNumber> take_revoked() { return {}; }
     // Empty if the peer has not logged in.
-    virtual std::string user_of(ConnectionNumber /*connection*/) { return {}; }
+    virtual Identity identity_of(ConnectionNumber /*connection*/) { return {}; }
     virtual Trouble trouble() const { return {}; }
     virtual std::uint64_t failed_handshakes() const = 0;
 };

@@ -126,10 +126,16 @@ void PlainSocket::find_old_handshakes() {
 
 void PlainSocket::establish(ConnectionNumber number, Peer& peer) {
     if (std::exchange(peer.is_established, true)) return;
-    peer.user = source_->user_of(number);
+    identify(number, peer);
     established_.insert(std::ranges::upper_bound(established_, number), number);
     // Asking for the events arms the socket's descriptor.
     if ((peer.connection->socket().get(zmq::sockopt::events) & ZMQ_POLLIN) != 0) mark_readable(number);
+}
+
+void PlainSocket::identify(ConnectionNumber number, Peer& peer) {
+    Identity identity = source_->identity_of(number);
+    peer.user = std::move(identity.user);
+    peer.permitted = KeyMatcher(identity.keys);
 }
 
 void PlainSocket::detach(ConnectionNumber number) {
@@ -165,6 +171,7 @@ void PlainSocket::reauthenticate() {
         std::erase(established_, number);
         gate_.hang_up(number);
     }
+    for (const ConnectionNumber number : established_) identify(number, connections_.at(number));
 }
 
 PlainSocket::Statistics PlainSocket::statistics() const {
@@ -205,7 +212,9 @@ std::optional<gateway::ReceivedMessage> PlainSocket::receive() {
             bytes += frame_views_.emplace_back(each.data<std::byte>(), each.size()).size();
         if (has_budgeted_input(entry_)) gate_.on_taken(number, bytes, frames_.size(), peer.is_encrypted);
         if (peer.delivered_frames) gate_.on_subscriptions(number, frames_.size());
-        if (!peer.is_revoked) return gateway::ReceivedMessage{number, frame_views_, peer.user};
+        if (!peer.is_revoked)
+            return gateway::ReceivedMessage{number, frame_views_, peer.user,
+                                            peer.permitted.passes_all() ? nullptr : &peer.permitted};
     }
 }
 
@@ -214,7 +223,7 @@ std::optional<gateway::ReceivedMessage> PlainSocket::receive() {
 void PlainSocket::finish() {
     is_finishing_ = true;
     source_->stop();
-    if (!entry_.has_requests()) gate_.end_output();
+    entry_.has_requests() ? gate_.cork_output() : gate_.end_output();
 }
 
 // The gate may still be writing the last replies.

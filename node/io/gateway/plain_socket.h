@@ -67,6 +67,7 @@ class PlainSocket final : public gateway::PeerSocket {
         std::shared_ptr<const std::atomic<std::uint64_t>> delivered_frames;  // if the entry waits for deliveries
         std::shared_ptr<const std::atomic<bool>> has_old_handshake;
         std::string user;
+        KeyMatcher permitted;
         std::uint64_t reported_frames = 0;
         std::uint64_t attached_ms = 0;
         bool is_encrypted = false;
@@ -80,6 +81,7 @@ class PlainSocket final : public gateway::PeerSocket {
     void handle_events(ConnectionNumber number);
     void find_old_handshakes();
     void establish(ConnectionNumber number, Peer& peer);
+    void identify(ConnectionNumber number, Peer& peer);
     void detach(ConnectionNumber number);
     void mark_readable(ConnectionNumber number);
     std::uint64_t sweep();

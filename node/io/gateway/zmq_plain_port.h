@@ -1,40 +1,43 @@
-// Runs the [[zmq_in]] and [[zmq_out]] entries (docs/reference/zmq-sockets.md). To the event loop, each entry's bridge
-// is a client that sends native requests. Event loop only.
+// Runs the plain sockets of the node's file, and the stored ones that the core assigns (docs/reference/zmq-sockets.md).
+// To the event loop, each entry's bridge is a client that sends native requests. Event loop only.
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
-#include "node/gateway/zmq_plain/bridge.h"
-#include "node/io/gateway/entry_report.h"
-#include "node/io/gateway/plain_socket.h"
+#include "node/core/plain_sockets/zmq_board.h"
+#include "node/io/config/config.h"
+#include "node/io/gateway/open_entry.h"
 #include "node/io/gateway/request_message.h"
 #include "node/io/net/client_port.h"
 
 namespace sedge::node {
 
 struct ZmqPlainOptions {
-    std::vector<gateway::ZmqEntry> entries;
+    const NodeConfig& config;  // must outlive the port
     std::string node_name;
-    SocketSecurity security;  // the node's
-    // The part of each entry's max_peers for which the process has descriptors.
+    // The part of the max_peers of the file's entries for which the process has descriptors.
     double share_of_peers = 1;
+    // The same for a stored entry; see reserve_plain_peers().
+    std::function<std::size_t(std::size_t granted, std::size_t wanted)> reserve_peers;
     UserQuotas* quotas = nullptr;  // for the peers that are users; must outlive the port
 };
 
 class ZmqPlainPort final : public ClientPort {
   public:
-    // Binds the entries' addresses. Fails with invalid_config and one line that names the entry.
+    // Binds the addresses of the file's entries. Fails with invalid_config and one line that names the entry.
     static Result<std::unique_ptr<ZmqPlainPort>> open(NetworkThread& network, const ZmqPlainOptions& options);
     // For open(); may throw.
-    ZmqPlainPort();
+    ZmqPlainPort(NetworkThread& network, ZmqPlainOptions options);
 
     // Before the event loop runs. `broker` must outlive the port.
-    void attach(Broker& broker) { broker_ = &broker; }
+    void attach(Broker& broker);
     // About once a second: logs, and gives the broker the entries' problems and notes.
-    void report(std::uint64_t now_ms);
+    void report(Now now);
     void add_metrics(std::vector<Metric>& metrics) const;
     void add_limit_uses(std::vector<LimitUse>& uses) const;
     // After the event loop has ended: logs what the last report() has not, and the records that the stop has lost.
@@ -57,31 +60,37 @@ class ZmqPlainPort final : public ClientPort {
     bool is_drained() const override;
 
   private:
-    struct Entry {
-        Entry(const PlainSocket::Shared& shared, gateway::ZmqEntry configured, const EntrySecurity& security)
-            : config(std::move(configured)), socket(shared, config, security), report(config) {}
-
-        const gateway::ZmqEntry config;
-        gateway::RequestChannel channel;
-        PlainSocket socket;
-        std::unique_ptr<gateway::Bridge> bridge;
-        EntryReport report;
-        std::uint64_t next_poll_ms = 0;
+    struct Loss {
+        std::string message;
+        std::uint64_t shown_until_ms = 0;
     };
 
-    Status add(NetworkThread& network, gateway::ZmqEntry config, const ZmqPlainOptions& options);
-    Admission admission_for(const gateway::ZmqEntry& config, bool node_has_keys);
+    Status add(gateway::ZmqEntry config, ZmqDefinition definition, std::uint64_t term);
+    Status add_stored(const AssignedEntry& assigned);
+    Admission admission_for(const gateway::ZmqEntry& config);
+    void follow_board();
+    bool close_stopped();
+    void watch_zap();
+    void note_loss(const std::string& name, std::string message);
+    void note_takeover(const OpenEntry& entry);
+    void publish();
 
+    NetworkThread& network_;
+    const ZmqPlainOptions options_;
     Poller poller_;
     zmq::context_t context_;
     ZapHandler zap_;
-    std::vector<std::unique_ptr<Entry>> entries_;
+    std::map<std::string, std::unique_ptr<OpenEntry>> entries_;  // by connection id, which is never reused
     std::optional<Poller::Watch> zap_watch_;  // the handler closes its descriptor with the last entry
-    std::vector<HealthProblem> configuration_notes_;
+    std::vector<ZmqEntryInfo> failed_;        // assigned, but not open
+    std::map<std::string, Loss> losses_;      // by the name of a stored entry
     Broker* broker_ = nullptr;
+    ZmqBoard* board_ = nullptr;
     Now now_;
     RequestMessage message_;
-    std::size_t next_entry_ = 0;
+    std::string last_served_;
+    std::uint64_t opened_ = 0, board_version_ = 0;
+    bool is_draining_ = false;
 };
 
 }  // namespace sedge::node
