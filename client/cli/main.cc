@@ -20,6 +20,7 @@
 #include "client/cli/kv/commands.h"
 #include "client/cli/link/commands.h"
 #include "client/cli/parse.h"
+#include "client/cli/plain_sockets/commands.h"
 #include "client/cli/scaling/commands.h"
 #include "client/cli/security/commands.h"
 #include "client/cli/ship/command.h"
@@ -120,6 +121,7 @@ int run(int argc, char** argv) {
     add_link_commands(app, context);
     add_invite_commands(app, context);
     add_mqtt_commands(app, context);
+    add_zmq_commands(app, context);
     add_cluster_commands(app, context);
     add_scaling_commands(app, context);
     add_security_commands(app, context);

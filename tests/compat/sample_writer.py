@@ -16,6 +16,7 @@ import gateways
 import histories
 import interface
 import retained
+import stored_entries
 import streams
 from harness import Client, Mesh, Nodes, Sedge, wait_until
 from samples import CONTENTS_NAME, WRITER_HOSTS, WRITER_PORT, machine_text_in, read_contents, request
@@ -237,6 +238,13 @@ def write_filtered_links_sample(sample):
         pack(sample, nodes.folder, [node, far], {})
 
 
+def write_entries_sample(sample):
+    with scratch_nodes() as nodes:
+        node = writing_node(nodes, "n1").start()
+        stored_entries.write(node)
+        pack(sample, nodes.folder, [node], {})
+
+
 def write_interface(path):
     with scratch_nodes() as nodes:
         path.write_text(json.dumps(interface.observe(nodes.make, nodes.folder), indent=1) + "\n")
@@ -261,6 +269,7 @@ def main(folder):
     if folder.name not in ("v1", "v2", "v3"):
         writers[retained.SAMPLE_NAME] = write_retained_sample
         writers[filtered_links.SAMPLE_NAME] = write_filtered_links_sample
+        writers[stored_entries.SAMPLE_NAME] = write_entries_sample
     for name, write in writers.items():
         existed = (folder / name).exists()
         if not existed:

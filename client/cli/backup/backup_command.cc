@@ -85,6 +85,7 @@ class BackupRun {
     void mark_deleted(const std::string& name);
     void read_users();
     void read_mqtt_rules();
+    void read_zmq_entries();
     void read_link_sessions();
     std::optional<Groups> read_groups();
     std::size_t copy_for(const TopicInfo& topic);
@@ -124,6 +125,7 @@ int BackupRun::run(const std::vector<TopicInfo>& topics) {
     if (arguments_.includes_users()) read_users();
     if (arguments_.topics.empty()) {
         read_mqtt_rules();
+        if (!arguments_.skips_zmq) read_zmq_entries();
         read_link_sessions();
     }
     for (int round = 0; round < kMaxBackupRounds && !wanted.empty(); ++round) wanted = copy_round(wanted);
@@ -172,12 +174,25 @@ void BackupRun::read_mqtt_rules() {
     for (const MqttRule& rule : *rules) manifest_.mqtt_rules.emplace_back(rule.filter, rule.topic);
 }
 
+// The user may not see it, or the mesh is too old to have it.
+bool is_not_offered(const Status& status) {
+    return status.code == ErrorCode::not_authorized || status.code == ErrorCode::unknown_api ||
+           status.code == ErrorCode::unsupported_version;
+}
+
+void BackupRun::read_zmq_entries() {
+    const Reply reply = mesh_.call({}, ListZmqEntriesRequest{true});
+    if (is_not_offered(reply.status)) return;
+    if (!reply.status.ok()) return report_.problem("the ZeroMQ entries are not backed up", reply.status);
+    manifest_.zmq_entries.clear();
+    for (const ZmqEntryInfo& each : std::get<ZmqEntriesResponse>(reply.body).entries)
+        manifest_.zmq_entries.push_back(each.entry);
+}
+
 void BackupRun::read_link_sessions() {
     const Reply reply = mesh_.call({}, ListLinksRequest{});
-    const ErrorCode code = reply.status.code;
-    if (code == ErrorCode::not_authorized || code == ErrorCode::unknown_api || code == ErrorCode::unsupported_version)
-        return;
-    if (code != ErrorCode::ok) return report_.problem("the links' MQTT sessions are not backed up", reply.status);
+    if (is_not_offered(reply.status)) return;
+    if (!reply.status.ok()) return report_.problem("the links' MQTT sessions are not backed up", reply.status);
     manifest_.link_sessions.clear();
     for (const LinkInfo& each : std::get<ListLinksResponse>(reply.body).links) {
         const LinkDefinition& link = each.link;

@@ -27,6 +27,8 @@ void add_selection_options(CLI::App& command, Arguments& arguments) {
     command.add_flag("--no-users", arguments.skips_users, "Leave out the users, which need the admin's key")
         ->excludes(users);
     command.add_flag("--no-groups", arguments.skips_groups, "Leave out the consumer groups' offsets");
+    command.add_flag("--no-zmq", arguments.skips_zmq,
+                     "Leave out the entries of plain ZeroMQ sockets, as for a test of a backup");
 }
 
 }  // namespace

@@ -23,6 +23,7 @@ struct Arguments {
     bool wants_users = false;           // also with `topics`
     bool skips_users = false;
     bool skips_groups = false;
+    bool skips_zmq = false;
     // Of a backup:
     bool only_verifies = false;
     // Of a restore:

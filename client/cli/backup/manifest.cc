@@ -8,6 +8,7 @@
 #include "schema/codec/invitation_messages.h"
 #include "schema/codec/link_messages.h"
 #include "schema/codec/user_messages.h"
+#include "schema/codec/zmq_messages.h"
 #include "schema/util/little_endian.h"
 #include "schema/util/quantity.h"
 #include "schema/util/utf8.h"
@@ -107,7 +108,9 @@ bool is_sound_manifest(const Manifest& manifest) {
     };
     return !manifest.mesh_id.empty() && is_utf8(as_bytes(manifest.mesh_id)) && has_utf8_texts(manifest.mqtt_rules) &&
            std::ranges::all_of(manifest.copies, is_sound_copy) && manifest.users.size() <= limits::kMaxUsers &&
-           std::ranges::all_of(manifest.users, is_sound_user) && manifest.invitations.size() <= limits::kMaxInvitations;
+           std::ranges::all_of(manifest.users, is_sound_user) &&
+           manifest.invitations.size() <= limits::kMaxInvitations &&
+           manifest.zmq_entries.size() <= limits::kMaxStoredZmqEntries;
 }
 
 // --- The fields that are not simply members ---
@@ -199,7 +202,8 @@ constexpr auto kFields<backup::Manifest> =
                                           backup::has_revocations},
           always("mqtt_rules", &backup::Manifest::mqtt_rules).only_if(backup::has_mqtt_rules),
           always("invitations", &backup::Manifest::invitations).only_if(backup::has_invitations),
-          optional("link_sessions", &backup::Manifest::link_sessions)};
+          optional("link_sessions", &backup::Manifest::link_sessions),
+          optional("zmq_entries", &backup::Manifest::zmq_entries)};
 
 }  // namespace sedge::codec
 

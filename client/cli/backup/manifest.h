@@ -15,6 +15,7 @@
 #include "schema/links.h"
 #include "schema/revocations.h"
 #include "schema/topics/topic_ancestors.h"
+#include "schema/zmq_entries.h"
 
 namespace sedge::cli::backup {
 
@@ -95,6 +96,7 @@ struct Manifest {
     std::vector<std::pair<std::string, std::string>> mqtt_rules{};  // filters and topics
     std::vector<InvitationInfo> invitations{};
     std::map<std::string, LinkMemory> link_sessions{};  // of the links that pull from MQTT brokers, by name
+    std::vector<ZmqDefinition> zmq_entries{};
     bool operator==(const Manifest&) const = default;
 };
 

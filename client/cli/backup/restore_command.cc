@@ -7,6 +7,7 @@
 #include "client/cli/backup/partition_restore.h"
 #include "client/cli/backup/restore_plan.h"
 #include "client/cli/backup/verification.h"
+#include "client/cli/plain_sockets/entry_text.h"
 #include "client/consume/commit_size.h"
 #include "schema/topics/topic_ancestors.h"
 #include "schema/util/quantity.h"
@@ -52,6 +53,7 @@ class RestoreRun {
     void restore_mqtt(bool with_rules);
     void restore_retained_of_topics();
     void finish_topics();
+    void restore_zmq_entries();
 
   private:
     Status prepare(TopicPlan& topic);
@@ -276,6 +278,21 @@ void RestoreRun::finish_topics() {
     });
 }
 
+void RestoreRun::restore_zmq_entries() {
+    for (const ZmqDefinition& each : manifest_.zmq_entries) {
+        const Status status = mesh_.call({}, AddZmqEntryRequest{each}).status;
+        const std::string subject = "the ZeroMQ entry '" + each.name + "' ";
+        // The mesh has other nodes, other keys, or a newer entry of this name.
+        if (status.code == ErrorCode::invalid_config || status.code == ErrorCode::not_authorized) {
+            report_.note(subject + "is not restored: " + status.message + ". It was: " + command_of(each));
+        } else if (!status.ok()) {
+            report_.problem(subject + "is not restored", status);
+        } else if (each.connects) {
+            report_.note(subject + "now connects to " + each.address);
+        }
+    }
+}
+
 // A refusal that the checks have made up needs no node's address and no hint.
 int refuse_restore(const Context& context, const Admin& admin, const Status& status) {
     const bool is_from_checks = status.code == ErrorCode::invalid_config || status.code == ErrorCode::topic_exists ||
@@ -332,6 +349,8 @@ int restore(const Context& context, const Arguments& given) {
     if (!report.has_problems() && is_whole) run.restore_link_sessions();
     if (!report.has_problems() && !given.as && !given.topics.empty()) run.restore_retained_of_topics();
     if (!report.has_problems()) run.finish_topics();
+    // Last, since their programs begin to write and to work at once.
+    if (!report.has_problems() && is_whole && !given.skips_zmq) run.restore_zmq_entries();
     if (report.has_problems()) report.problem("the restore is unfinished; run the same command again to continue it");
     Manifest shown = *manifest;
     if (arguments.skips_groups) {

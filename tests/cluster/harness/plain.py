@@ -6,6 +6,9 @@ import zmq
 
 from .client import Client, RequestFailed
 from .node import PATIENCE_S, free_base_port, wait_until
+from .sedge import Sedge
+
+INPUTS = ("pull", "sub", "rep in")
 
 
 def free_endpoint():
@@ -16,7 +19,7 @@ def entries_text(*entries):
     """Each entry is a dict of its keys. The topic is "t" unless it has one. The socket "rep in" fills it."""
     lines = []
     for entry in entries:
-        lines.append("[[zmq_in]]" if entry["socket"] in ("pull", "sub", "rep in") else "[[zmq_out]]")
+        lines.append("[[zmq_in]]" if entry["socket"] in INPUTS else "[[zmq_out]]")
         keys = {"topic": "t", **entry, "socket": entry["socket"].removesuffix(" in")}
         lines += [f"{key} = {json.dumps(value)}" for key, value in keys.items()]
     return "\n".join(lines) + "\n"
@@ -28,6 +31,24 @@ def configure(node, *entries):
     path.write_text(entries_text(*entries))
     node.environment["SEDGE_CONFIG"] = str(path)
     return node
+
+
+def add_entry(node, name, socket, *options, topic="t", connect=None, bind=None):
+    """Stores an entry, and returns its address. See entries_text() for `socket`."""
+    address = connect or bind or free_endpoint()
+    words = ["--in" if socket in INPUTS else "--out", "--socket", socket.removesuffix(" in"), "--topic", topic]
+    Sedge(node).run("zmq", "add", name, *words, "--connect" if connect else "--bind", address, *options)
+    return address
+
+
+def runner_of(node, name):
+    """The name of the node at which an entry that connects has its peer, once there is one."""
+
+    def connected():
+        sockets = Sedge(node).json("zmq", "describe", name)["sockets"]
+        return next((each["node"] for each in sockets if each["peers"] and each["state"] == "running"), None)
+
+    return wait_until(connected, f"a node has the peer of {name}")
 
 
 def metric(node, name, socket="", reason=""):

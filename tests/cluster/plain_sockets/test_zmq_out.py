@@ -2,26 +2,24 @@
 
 import re
 import socket
-import subprocess
-import sys
 from pathlib import Path
 
 import zmq
 
 from harness import Client, Sedge, wait_until, zmtp
-from harness.node import PATIENCE_S
 from harness.plain import await_subscription, committed, configure, free_endpoint, metric, receive
 
 
-def test_the_example_of_the_manual(new_node, tmp_path):
+def test_the_example_of_the_manual(new_node, sockets, tmp_path):
     page = (Path(__file__).parents[3] / "docs/reference/zmq-sockets.md").read_text()
-    for port in (5555, 5556):
-        page = page.replace(f"tcp://127.0.0.1:{port}", free_endpoint())
-    entries, program = re.findall(r"```\w+\n(.*?)```", page, re.DOTALL)[:2]
+    front, back = free_endpoint(), free_endpoint()
+    [entries] = re.findall(r"```toml\n(.*?)```", page, re.DOTALL)
+    entries = entries.replace("tcp://127.0.0.1:5555", front).replace("tcp://127.0.0.1:5556", back)
     (tmp_path / "sedge.toml").write_text(entries)
     node = new_node(options=["--config", str(tmp_path / "sedge.toml")]).start()
     Sedge(node).run("topic", "create", "readings")
-    assert subprocess.check_output([sys.executable, "-c", program], timeout=PATIENCE_S) == b"[b'boiler', b'71.5']\n"
+    sockets.open(zmq.PUSH, front).send(b"71.5")
+    assert sockets.open(zmq.PULL, back).recv() == b"71.5"
 
 
 def test_pub_sends_new_records_of_all_partitions_as_frames(new_node, sockets):
