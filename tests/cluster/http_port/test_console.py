@@ -9,6 +9,7 @@ from selenium.webdriver.support.select import Select
 from backup_support import numbered
 from harness import Client, Mesh, Sedge, wait_until
 from harness.browser import MARKUP, browser_fixture, chromium_fixture  # noqa: F401
+from harness.plain import add_entry
 from http_client import Api
 from link_support import create_link
 from mqtt_support import Device, with_mqtt
@@ -248,6 +249,16 @@ def test_a_retained_message_is_set_shown_as_text_and_cleared(new_node, browser):
     browser.find("dialog .primary").click()
     browser.wait_for("No retained message matches")
     assert device.payloads(2) == [b"<i>", b""]
+
+
+def test_a_plain_socket_shows_its_settings_as_text_and_why_it_is_stuck(new_node, browser):
+    node = new_node().start()
+    add_entry(node, "cameras", "rep in", "-c", f"reply={MARKUP}")
+    browser.open(node, "zmq")
+    wait_until(lambda: [row[:2] for row in browser.rows("Entries")] == [["cameras", "stuck"]], "the entry")
+    browser.find('a[href="#/zmq/cameras"]').click()
+    browser.wait_for(f"reply={MARKUP}", ".facts")
+    browser.wait_for("topic create t", ".notice")
 
 
 def test_a_link_shows_its_lag_and_why_it_is_stalled(filled, new_node, browser):

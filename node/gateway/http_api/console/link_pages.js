@@ -4,7 +4,7 @@ import { get } from "./api.js";
 import { html, update } from "./dom.js";
 import * as format from "./format.js";
 import { plot, sparkline } from "./plot.js";
-import { badge, link, table } from "./widgets.js";
+import { badge, factList, link, table } from "./widgets.js";
 
 /** @typedef {import("./history.js").History} History */
 
@@ -97,7 +97,7 @@ export function linkPage(history, name) {
       html("div", { class: "plots" },
         plot("Lag in records", history.series(`link-lag:${name}`), format.count),
         plot("Rate on the wire", history.series(`link-rate:${name}`), byteRate)),
-      html("dl", { class: "card facts" }, facts(shown).map(([term, value]) => html("div", {}, html("dt", {}, term), html("dd", {}, value)))),
+      factList(facts(shown)),
       html("h2", {}, "Topics"),
       table("Topics", TOPIC_COLUMNS, shown.topics, "No topic matches yet."));
   }

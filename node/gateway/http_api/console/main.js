@@ -15,6 +15,7 @@ import { retainedPage } from "./retained_page.js";
 import { signInPage } from "./sign_in_page.js";
 import { topicPage, topicsPage } from "./topic_pages.js";
 import { transactionsPage } from "./transactions_page.js";
+import { entriesPage, entryPage } from "./zmq_pages.js";
 
 /** @typedef {{title: string, element: HTMLElement, refresh?: () => Promise<void>, close?: () => void}} Page */
 
@@ -50,6 +51,7 @@ function pageAt([section, name, part]) {
   if (section === "transactions") return transactionsPage();
   if (section === "devices") return devicesPage();
   if (section === "retained") return retainedPage();
+  if (section === "zmq") return name ? entryPage(name) : entriesPage();
   if (section === "links") return name ? linkPage(history, name) : linksPage(history);
   return meshPage(session, history);
 }

@@ -25,6 +25,10 @@ export function table(label, columns, rows, whenEmpty = "") {
 /** @param {"good" | "warn" | "bad" | "plain"} tone @param {string} text */
 export const badge = (tone, text) => html("span", { class: `badge ${tone}` }, text);
 
+/** @param {[string, any][]} facts */
+export const factList = (facts) =>
+  html("dl", { class: "card facts" }, facts.map(([term, value]) => html("div", {}, html("dt", {}, term), html("dd", {}, value))));
+
 /** @param {string} label @param {?number} value @param {number} most */
 export const bar = (label, value, most) => html("progress", { value: value ?? 0, max: most || 1, "aria-label": label });
 
