@@ -369,6 +369,7 @@ bool FeedReader::catch_up(Attachment& attachment, std::uint32_t partition) {
         if (cursor.next >= limit) return true;
         const RecordChunk* chunk = feed.chunk_at(partition, cursor.next, task_.number());
         if (chunk == nullptr) return true;
+        cursor.epoch = std::max(cursor.epoch, chunk->last_epoch());  // the chunk may reach beyond the feed
         // With many filters, looking each one up would cost more than offering the records.
         if (filters_.size() > kMaxLookedUpFilters ||
             std::ranges::any_of(filters_, [&](std::string_view filter) { return chunk->may_match(filter); })) {
