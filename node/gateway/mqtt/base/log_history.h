@@ -29,6 +29,8 @@ class LogHistory {
     // The reader has seen the log up to `offset`, and no epoch above `epoch`. Wakes `waiter` when the check is done.
     // Concurrent callers share the requests.
     std::shared_ptr<const HistoryCheck> check(std::uint64_t offset, std::uint32_t epoch, TaskNumber waiter);
+    // Repeats the pending request.
+    void ask_again() { call_.cancel(); }
     void poll();
 
   private:

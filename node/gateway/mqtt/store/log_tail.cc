@@ -106,6 +106,10 @@ void LogTail::poll_sync(Sync& sync) {
             return context_.on_failure(sync.retry, "read the topic '" + topic_.name() + "'", error->status);
         sync.retry.on_success();
         sync.end = std::get<ListOffsetsResponse>(reply.body).offset.value;
+        // The leader responds again, so a request that it has left unanswered for long is probably lost.
+        if (!is_loaded_ || reply.now_ms < last_touch_ms_ + kOutOfTouchMs) return;
+        fetch_call_.cancel();
+        history_.ask_again();
     });
 }
 
