@@ -201,6 +201,12 @@ sedge_test(NAME sim.mqtt_lost_delivery COMMAND sedge-mqtt-sim --seed 7100054)
 sedge_test(NAME sim.mqtt_relayed_twice COMMAND sedge-mqtt-sim --seed 9500307)
 set_tests_properties(sim.mqtt sim.mqtt_determinism sim.mqtt_planted_bugs sim.mqtt_lost_delivery sim.mqtt_relayed_twice
                      PROPERTIES TIMEOUT 1200 LABELS "sim")
+foreach(bug cursor_beyond_feed=9603126 lost_second_fetch=9603261 copy_without_place=9604018)
+    string(REPLACE "=" ";" bug ${bug})
+    list(POP_FRONT bug name seed)
+    sedge_test(NAME sim.mqtt_${name} COMMAND sedge-mqtt-sim --seed ${seed})
+    set_tests_properties(sim.mqtt_${name} PROPERTIES TIMEOUT 120 LABELS "sim")
+endforeach()
 sedge_test(NAME sim.mqtt_small COMMAND sedge-mqtt-sim --seeds 12)
 set_tests_properties(sim.mqtt_small PROPERTIES TIMEOUT 900 LABELS "sim-small")
 

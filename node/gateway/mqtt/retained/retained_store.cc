@@ -128,14 +128,17 @@ void RetainedStore::apply_note(std::string_view key, ByteView value) {
     if (checkpoint && checkpoints_.size() < limits::kMaxTopics) checkpoints_.emplace(topic, std::move(*checkpoint));
 }
 
-// A copy without a place follows the order of the topic, as do all while the store loads.
+// A copy follows the order of the topic while the store loads, and if its record may not count. Otherwise the logs
+// decide, also for a copy whose writer knew no place for it.
 void RetainedStore::take_copy(Slots::iterator slot, RetainedValue copy) {
     Slot& held = slot->second;
     const RetainedValue& latest = held.latest();
-    const bool may_stay =
-        tail_.is_loaded() && latest.place.is_known() && (copy.place.is_known() || held.uncopied != nullptr);
+    const bool has_record = copy.place.is_known() || (copy.topic != nullptr && bound_in(*copy.topic, 0).is_known());
+    const bool may_stay = tail_.is_loaded() && latest.place.is_known() && (has_record || held.uncopied != nullptr);
     const bool is_of_latest = stands_for(mesh_.routes(), copy, latest);
-    const bool awaits_record = tail_.is_loaded() && !is_of_latest && copy.place.kind == RetainedPlace::Kind::bound;
+    const bool awaits_record =
+        tail_.is_loaded() && !is_of_latest &&
+        (copy.place.kind == RetainedPlace::Kind::bound || (may_stay && has_record && !copy.place.is_known()));
     held.record_due_ms = awaits_record ? context_.now_ms() + kOtherWriteMs : 0;
     if (is_of_latest) {
         copy.place = latest.place;
