@@ -60,7 +60,7 @@ const std::vector<TopicOffsets>* RetainedCut::find_stable_ends(EngineTask& task)
 bool RetainedCut::has_read_logs() const { return are_reached(goals_); }
 
 void RetainedCut::give_up() {
-    horizon_ = {};
+    horizon_ = {.is_without_logs = true};
     goals_.clear();
     step_ = Step::done;
 }

@@ -298,7 +298,10 @@ void RetainedStore::forget_cleared() {
 // --- For subscribers ---
 
 std::optional<MqttMessage> RetainedStore::message_within(const Slot& slot, const Horizon& horizon) const {
-    const RetainedValue& value = slot.shown();
+    const bool takes_copy = horizon.is_without_logs && !slot.local && slot.uncopied != nullptr &&
+                            slot.copy.topic == slot.uncopied->topic && !slot.copy.place.is_exact() &&
+                            slot.copy.message().version >= slot.uncopied->message().version;
+    const RetainedValue& value = takes_copy ? slot.copy : slot.shown();
     if (!value.has_payload || value.is_gone()) return std::nullopt;
     const bool is_within =
         slot.local || slot.changed_at < horizon.changes ||

@@ -31,6 +31,7 @@ class RetainedStore {
     struct Horizon {
         std::uint64_t changes = UINT64_MAX;
         std::vector<TopicOffsets> ends{};
+        bool is_without_logs = false;  // they cannot be read, so versions decide between a record and a later copy
     };
 
     // What the reader of a record knows of its age.
