@@ -75,7 +75,7 @@ std::vector<PartitionIndex> ConsumerSession::assignment() const {
 
 std::uint64_t ConsumerSession::poll(std::uint64_t now_ms) {
     if (now_ms >= next_fetch_ms_) next_fetch_ms_ = lookup_.is_refreshing() ? kNeverMs : send_due_fetches(now_ms);
-    const std::uint64_t watch_ms = partitions_.empty() ? kNeverMs : lookup_.watch_growth(now_ms);
+    const std::uint64_t watch_ms = lookup_.watch_growth(now_ms);
     return std::min({next_fetch_ms_, watch_ms, lookup_.poll(now_ms)});
 }
 

@@ -62,7 +62,7 @@ class ConsumerSession final : private PartitionFetcher::Owner {
     void pause(PartitionIndex index);
     void unassign(PartitionIndex index);
     std::vector<PartitionIndex> assignment() const;
-    // Without assigned partitions the session does not notice by itself that the topic was recreated.
+    // Without assigned partitions the session takes some seconds to notice that the topic was recreated.
     void refresh_topic() { lookup_.refresh(); }
     bool is_refreshing_topic() const { return lookup_.is_refreshing(); }
 

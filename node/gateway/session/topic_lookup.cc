@@ -31,8 +31,9 @@ std::uint64_t TopicLookup::watch_growth(std::uint64_t now_ms) {
 void TopicLookup::on_metadata(const Reply& reply) {
     next_watch_ms_ = reply.now_ms + kWatchGrowthMs;
     const auto* metadata = std::get_if<MetadataResponse>(&reply.body);
-    if (metadata == nullptr || metadata->topics.empty()) return;
-    if (metadata->topics.front().partitions.size() > partitions_) refresh();
+    if (metadata == nullptr) return;
+    const std::vector<TopicInfo>& topics = metadata->topics;
+    if (topics.empty() || topics.front().id != id_ || topics.front().partitions.size() > partitions_) refresh();
 }
 
 void TopicLookup::on_reply(const Reply& reply) {
@@ -56,6 +57,7 @@ void TopicLookup::on_reply(const Reply& reply) {
     retry_.on_success();
     is_wanted_ = false;
     partitions_ = layout.partitions;
+    id_ = layout.id;
     next_watch_ms_ = reply.now_ms + kWatchGrowthMs;
     on_layout_(reply.now_ms, layout);
 }

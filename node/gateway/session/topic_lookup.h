@@ -31,7 +31,7 @@ class TopicLookup {
 
     // Asks for another lookup, which is repeated until it succeeds. A lookup that is under way counts.
     void refresh() { is_wanted_ = true; }
-    // Asks the node for the number of partitions every two seconds, and refreshes if the topic has grown. Unlike a
+    // Asks the node about the topic every two seconds, and refreshes if it has grown or gone. Unlike a
     // lookup, this involves no other node. Returns when to call it again.
     std::uint64_t watch_growth(std::uint64_t now_ms);
     bool is_refreshing() const { return is_wanted_; }
@@ -52,6 +52,7 @@ class TopicLookup {
     RequestChannel::Call call_;
     RequestChannel::Call watch_call_;
     Retry retry_;
+    TopicId id_;
     std::uint32_t partitions_ = 0;
     std::uint64_t next_watch_ms_ = kNeverMs;
     bool is_wanted_ = true;

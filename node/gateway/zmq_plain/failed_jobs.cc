@@ -10,7 +10,7 @@ namespace sedge::gateway {
 namespace {
 
 constexpr std::size_t kMaxCountedJobs = 20'000;
-constexpr std::uint64_t kRejectedLetterPauseMs = 5'000;
+constexpr std::uint64_t kRejectedLetterPauseMs = 5'000, kHeldReviewMs = 1'000;
 
 }  // namespace
 
@@ -20,8 +20,12 @@ std::string name_of(const JobQueue::Job& job, std::string_view topic) {
            (job.has_key ? " with the key '" + printable(excerpt(as_text(job.stored.key))) + "'" : "");
 }
 
-FailedJobs::FailedJobs(RequestChannel& channel, JobQueue& queue, Options options, OnBuried on_buried)
-    : queue_(queue), options_(std::move(options)), on_buried_(std::move(on_buried)) {
+FailedJobs::FailedJobs(RequestChannel& channel, JobQueue& queue, Options options, OnEnded on_ended)
+    : queue_(queue),
+      options_(std::move(options)),
+      on_ended_(std::move(on_ended)),
+      topic_call_(channel),
+      group_call_(channel) {
     if (options_.dead_letter.empty()) return;
     producer_.emplace(channel, ProducerSession::Options{options_.dead_letter, options_.producer_id},
                       [this](JobId id, const Status& outcome) { on_outcome(id, outcome); });
@@ -47,7 +51,10 @@ void FailedJobs::count_attempt(const JobQueue::Job& job, std::string_view cause)
 
 bool FailedJobs::may_try(const JobQueue::Job& job) const { return attempts_of(job).count <= options_.retries; }
 
-void FailedJobs::forget(const JobQueue::Job& job) { attempts_.erase(place_of(job)); }
+void FailedJobs::forget(const JobQueue::Job& job) {
+    attempts_.erase(place_of(job));
+    held_.erase(place_of(job));
+}
 
 // --- After the last attempt ---
 
@@ -57,7 +64,7 @@ void FailedJobs::give_up(std::uint64_t now_ms, JobId id) {
 }
 
 void FailedJobs::on_outcome(JobId id, const Status& outcome) {
-    if (outcome.ok()) return on_buried_(id);
+    if (outcome.ok()) return on_ended_(id);
     hold(id, "the dead-letter topic rejects it: " + outcome.message);
     rejected_.push_back(id);
     retry_ms_ = std::min(retry_ms_, now_ms_ + kRejectedLetterPauseMs);
@@ -66,10 +73,12 @@ void FailedJobs::on_outcome(JobId id, const Status& outcome) {
 void FailedJobs::hold(JobId id, const std::string& remedy) {
     const JobQueue::Job& job = queue_.jobs().at(id);
     const Attempts attempts = attempts_of(job);
-    Stall& stall = held_.try_emplace(id, Stall{now_ms_, {}}).first->second;
-    stall = {stall.since_ms, name_of(job, options_.topic) + " has failed " + std::to_string(attempts.count) +
-                                 " time(s), last because " + std::string(attempts.last_cause) +
-                                 ". It holds its key and the commit of the group '" + options_.group + "'; " + remedy};
+    Held& held = held_.try_emplace(place_of(job), Held{id, {now_ms_, {}}}).first->second;
+    held.id = id;
+    held.stall = {held.stall.since_ms, name_of(job, options_.topic) + " has failed " + std::to_string(attempts.count) +
+                                           " time(s), last because " + std::string(attempts.last_cause) +
+                                           ". It holds its key and the commit of the group '" + options_.group + "'; " +
+                                           remedy};
     queue_.fail(id);
 }
 
@@ -94,8 +103,8 @@ void FailedJobs::bury(JobId id) {
 
 std::uint64_t FailedJobs::poll(std::uint64_t now_ms) {
     now_ms_ = now_ms;
-    while (!held_.empty() && !queue_.jobs().contains(held_.begin()->first)) held_.erase(held_.begin());
-    if (!producer_) return kNeverMs;
+    const std::uint64_t review_ms = review_held();
+    if (!producer_) return review_ms;
     if (now_ms >= retry_ms_) {
         retry_ms_ = kNeverMs;
         for (const JobId id : std::exchange(rejected_, {})) {
@@ -105,7 +114,51 @@ std::uint64_t FailedJobs::poll(std::uint64_t now_ms) {
         }
     }
     for (; !unburied_.empty() && producer_->has_capacity(); unburied_.pop_front()) bury(unburied_.front());
-    return std::min(retry_ms_, producer_->poll(now_ms));
+    return std::min({review_ms, retry_ms_, producer_->poll(now_ms)});
+}
+
+// --- Jobs that hold their keys ---
+
+std::uint64_t FailedJobs::review_held() {
+    if (held_.empty() || topic_call_.is_pending() || group_call_.is_pending()) return kNeverMs;
+    if (now_ms_ < review_ms_) return review_ms_;
+    review_ms_ = now_ms_ + kHeldReviewMs;
+    topic_call_.start(DescribeTopicRequest{options_.topic}, [this](const Reply& reply) {
+        if (const auto* described = std::get_if<TopicResponse>(&reply.body)) on_topic(described->topic);
+    });
+    group_call_.start(DescribeGroupRequest{options_.group}, [this](const Reply& reply) {
+        if (const auto* described = std::get_if<DescribeGroupResponse>(&reply.body)) on_offsets(described->offsets);
+    });
+    return kNeverMs;
+}
+
+void FailedJobs::on_topic(const TopicInfo& topic) {
+    const bool is_recreated = topic_id_ && *topic_id_ != topic.id;
+    topic_id_ = topic.id;
+    for (auto next = held_.begin(); next != held_.end();) {
+        const auto held = next++;
+        const auto& [partition, offset, timestamp_ms] = held->first;
+        const bool is_deleted =
+            partition.value < topic.partitions.size() && offset < topic.partitions[partition.value].start;
+        const auto job = queue_.jobs().find(held->second.id);
+        if (job == queue_.jobs().end()) {
+            if (is_deleted || is_recreated) held_.erase(held);
+        } else if (is_deleted && job->second.state == JobQueue::Job::State::failed) {
+            ++deleted_jobs_;
+            queue_.take_again(job->first);
+            on_ended_(job->first);
+        }
+    }
+}
+
+// An operator has skipped these jobs, or another node has finished them.
+void FailedJobs::on_offsets(const std::vector<CommittedOffset>& offsets) {
+    for (const CommittedOffset& each : offsets) {
+        if (each.topic != options_.topic) continue;
+        const Place first{each.partition, {}, 0}, end{each.partition, each.offset, 0};
+        held_.erase(held_.lower_bound(first), held_.lower_bound(end));
+        attempts_.erase(attempts_.lower_bound(first), attempts_.lower_bound(end));
+    }
 }
 
 void FailedJobs::on_access_changed() {
@@ -114,7 +167,7 @@ void FailedJobs::on_access_changed() {
 
 std::optional<Stall> FailedJobs::stall() const {
     std::optional<Stall> oldest = producer_ ? producer_->stall() : std::nullopt;
-    if (!held_.empty()) keep_oldest(oldest, held_.begin()->second);
+    if (!held_.empty()) keep_oldest(oldest, held_.begin()->second.stall);
     return oldest;
 }
 

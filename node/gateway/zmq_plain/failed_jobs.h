@@ -1,7 +1,8 @@
 // Counts the workers that each job has lost, and stores a job as a dead letter after its last attempt. Pure.
 //
 // The counts belong to records, so they outlast the entry's membership: a job that ends the only worker would otherwise
-// begin anew with each start of that worker.
+// begin anew with each start of that worker. While a job holds its key, the class asks whether the group has passed it,
+// or the topic has lost it.
 #pragma once
 
 #include <cstdint>
@@ -26,10 +27,10 @@ class FailedJobs {
         std::string dead_letter;  // empty: there is no such topic
         ProducerId producer_id;
     };
-    // The job is still taken.
-    using OnBuried = std::function<void(JobId)>;
+    // The job is a dead letter, or gone from its topic. It is still taken.
+    using OnEnded = std::function<void(JobId)>;
 
-    FailedJobs(RequestChannel& channel, JobQueue& queue, Options options, OnBuried on_buried);
+    FailedJobs(RequestChannel& channel, JobQueue& queue, Options options, OnEnded on_ended);
 
     // `cause` must be a literal.
     void count_attempt(const JobQueue::Job& job, std::string_view cause);
@@ -43,6 +44,8 @@ class FailedJobs {
     void on_access_changed();
     std::optional<Stall> stall() const;
     std::uint64_t dead_letters() const { return producer_ ? producer_->counters().stored_records : 0; }
+    // The held jobs that retention or a purge has deleted.
+    std::uint64_t deleted_jobs() const { return deleted_jobs_; }
 
   private:
     struct Attempts {
@@ -52,21 +55,31 @@ class FailedJobs {
     // The timestamp tells apart the records of a topic that was created anew.
     using Place = std::tuple<PartitionIndex, Offset, std::uint64_t>;
 
+    struct Held {
+        JobId id = 0;  // the queue lacks it while the entry lacks the partition
+        Stall stall;
+    };
+
     static Place place_of(const JobQueue::Job& job);
     Attempts attempts_of(const JobQueue::Job& job) const;
     void bury(JobId id);
     void on_outcome(JobId id, const Status& outcome);
     void hold(JobId id, const std::string& remedy);
+    std::uint64_t review_held();
+    void on_topic(const TopicInfo& topic);
+    void on_offsets(const std::vector<CommittedOffset>& offsets);
 
     JobQueue& queue_;
     const Options options_;
-    const OnBuried on_buried_;
+    const OnEnded on_ended_;
     std::optional<ProducerSession> producer_;
     std::map<Place, Attempts> attempts_;
     std::deque<JobId> unburied_;
-    std::map<JobId, Stall> held_;
-    std::deque<JobId> rejected_;  // by the dead-letter topic, which may be changed to take them
-    std::uint64_t now_ms_ = 0, retry_ms_ = kNeverMs;
+    std::map<Place, Held> held_;
+    RequestChannel::Call topic_call_, group_call_;
+    std::optional<TopicId> topic_id_;  // at the last review
+    std::deque<JobId> rejected_;       // by the dead-letter topic, which may be changed to take them
+    std::uint64_t now_ms_ = 0, retry_ms_ = kNeverMs, review_ms_ = 0, deleted_jobs_ = 0;
 };
 
 // "the job at offset 5 of jobs/0 with the key 'a'"

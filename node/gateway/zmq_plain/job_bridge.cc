@@ -200,6 +200,9 @@ BridgeStatus JobBridge::status() const {
                         "a worker has asked again before it had a job. A job that crosses such a request counts as "
                         "finished, so a worker must reconnect in place of ZMQ_REQ_RELAXED"};
     status.discontinuities = {group_.counters().discontinuities, group_.counters().last_discontinuity};
+    if (failures_.deleted_jobs() != 0)
+        status.discontinuities = {status.discontinuities.count + failures_.deleted_jobs(),
+                                  "retention or a purge has deleted unfinished jobs"};
     status.stall = group_.stall();
     keep_oldest(status.stall, failures_.stall());
     for (const auto& [peer, worker] : workers_) {

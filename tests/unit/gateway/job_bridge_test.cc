@@ -204,6 +204,50 @@ TEST_CASE("a worker that never asks holds no partition, and health names it", "[
     CHECK_THAT(trouble_of(silent), Catch::Contains("has not asked"));
 }
 
+TEST_CASE("a held job is named without workers too, until it is skipped or purged", "[jobs]") {
+    BridgedMesh world(1);
+    world.create_topic(1);
+    world.produce("k", "bad");
+    ZmqEntry entry = entry_for_workers();
+    entry.retries = 0;
+    auto& rep = world.add(entry);
+    const auto fail_job = [&] {
+        Asker worker(world, rep.socket);
+        REQUIRE(worker.await() == "bad");
+        worker.end();
+        world.pass(5'000);
+        CHECK_THAT(trouble_of(rep), Catch::Contains("holds its key"));
+    };
+    const auto seek = [&](std::uint64_t offset) {
+        CommitOffsetsRequest request{"g", {}, 0, {{kTopic, {}, Offset{offset}}}};
+        request.rewind = true;
+        REQUIRE(std::holds_alternative<CommitOffsetsResponse>(world.ask(request)));
+    };
+    fail_job();
+    seek(1);
+    CHECK(world.until([&] { return trouble_of(rep).empty(); }));
+    seek(0);
+    fail_job();
+    Asker worker(world, rep.socket);
+    CHECK(worker.await().empty());
+    world.ask(PurgeRequest{kTopic});
+    world.produce("k", "good");
+    CHECK(worker.await(3'000) == "good");
+}
+
+TEST_CASE("an entry without workers notes its start in a recreated topic", "[jobs]") {
+    BridgedMesh world(1);
+    world.create_topic(1);
+    world.add(SocketKind::rep, 0, "g", true);
+    world.pass(3'000);
+    world.delete_topic();
+    world.create_topic(1);
+    world.produce("k", "new");
+    world.pass(5'000);
+    world.remove_all();
+    CHECK(Asker(world, world.add(SocketKind::rep, 0, "g", true).socket).await() == "new");
+}
+
 enum class JobBug : std::uint8_t { none, disconnect_finishes_job, letter_is_not_awaited };
 
 // Returns whether every job is finished or a dead letter.
