@@ -14,8 +14,9 @@ namespace sedge::node {
 
 struct AssignedEntry {
     ZmqDefinition definition;
-    std::uint64_t term = 0;       // changes with the definition, and with the node that connects
-    std::string former_runner{};  // until this node has reached the peer: the one that last did
+    std::uint64_t term = 0;        // changes with the definition, and with the node that connects
+    std::string former_runner{};   // until this node has reached the peer: the one that last did
+    bool follows_failure = false;  // likewise: the former runner has not closed its socket
 
     bool operator==(const AssignedEntry&) const = default;
 };

@@ -5,10 +5,14 @@
 #include <set>
 #include <utility>
 
+#include "node/core/base/mesh_limits.h"
+
 namespace sedge::node {
 namespace {
 
 constexpr std::uint64_t kPlacementReviewMs = 250, kLeaseRenewalMs = 1'000;
+// A node that returns from a split spreads that the others are dead, and they take a moment to refute that.
+constexpr std::uint64_t kRefutationMs = 1'000;
 // Allows for clocks that run at different rates.
 constexpr std::uint64_t kLeaseWaitMs = ZmqPlacement::kLeaseMs + ZmqPlacement::kLeaseMs / 20;
 
@@ -32,25 +36,31 @@ void ZmqPlacement::review(Now now) {
         return std::ranges::none_of(stored_.entries,
                                     [&](const StoredEntry& entry) { return entry.definition.name == each.first; });
     });
-    next_review_ms_ = UINT64_MAX;
+    std::erase_if(dead_since_ms_,
+                  [&](const auto& each) { return is_living(each.first) || !cluster_.has_majority(now); });
+    is_confirmed_ = is_confirmed_ || cluster_.decides_alone();
+    // A node that finds no majority serves what it can.
+    const bool may_bind = is_confirmed_ || now.monotonic_ms >= lifecycle_.started_ms() + mesh_limits::kUnknownIsDeadMs;
+    next_review_ms_ = is_confirmed_ || stored_.entries.empty() ? UINT64_MAX : now.monotonic_ms + kPlacementReviewMs;
     has_entries_to_pass_ = false;
     std::vector<AssignedEntry> assigned;
     for (const StoredEntry& entry : stored_.entries) {
         if (!entry.definition.connects) {
-            if (entry.may_run_at(self_)) assigned.push_back({entry.definition, entry.term});
+            if (may_bind && entry.may_run_at(self_)) assigned.push_back({entry.definition, entry.term});
             continue;
         }
+        if (!is_confirmed_) continue;
         next_review_ms_ = now.monotonic_ms + (cluster_.is_alone() ? kLeaseRenewalMs : kPlacementReviewMs);
         if (entry.runner != self_) {
             review_foreign(now, entry);
         } else if (review_own(now, entry)) {
-            assigned.push_back({entry.definition, entry.term, entry.home == self_ ? "" : entry.home});
+            assigned.push_back({entry.definition, entry.term, entry.home == self_ ? "" : entry.home, entry.must_wait});
         }
     }
     if (assigned != assigned_) ++version_;
     assigned_ = std::move(assigned);
     propose(now);
-    renew_leases(now);
+    ask_voters(now);
 }
 
 // --- Runners ---
@@ -89,7 +99,9 @@ bool ZmqPlacement::review_own(Now now, const StoredEntry& entry) {
 
 void ZmqPlacement::review_foreign(Now now, const StoredEntry& entry) {
     if (is_draining_ || !lifecycle_.may_replicate() || cluster_.has_just_started(now)) return;
-    if (!is_living(entry.runner) && successor_of(entry) == self_)
+    if (is_living(entry.runner) || !cluster_.has_majority(now)) return;
+    const std::uint64_t since_ms = dead_since_ms_.try_emplace(entry.runner, now.monotonic_ms).first->second;
+    if (now.monotonic_ms >= since_ms + kRefutationMs && successor_of(entry) == self_)
         want({entry.definition, entry.term, self_, entry.home, true});
 }
 
@@ -154,13 +166,17 @@ void ZmqPlacement::propose(Now now) {
 }
 
 // Startup fencing comes first, since a copy of this node has its name too.
-void ZmqPlacement::renew_leases(Now now) {
-    const auto is_leased = [this](const StoredEntry& each) { return each.runner == self_ && each.needs_lease(); };
+void ZmqPlacement::ask_voters(Now now) {
+    const auto needs_voters = [this](const StoredEntry& each) {
+        return !is_confirmed_ || (each.runner == self_ && each.needs_lease());
+    };
     if (now.monotonic_ms < next_renewal_ms_ || !lifecycle_.may_replicate() ||
-        std::ranges::none_of(stored_.entries, is_leased))
+        std::ranges::none_of(stored_.entries, needs_voters))
         return;
     next_renewal_ms_ = now.monotonic_ms + kLeaseRenewalMs;
     const auto renew = [this, end_ms = now.monotonic_ms + kLeaseMs](const ZmqRegister& newest) {
+        if (!is_confirmed_) next_review_ms_ = 0;
+        is_confirmed_ = true;
         for (auto& [name, tenure] : tenures_) {
             const StoredEntry* entry = newest.find(tenure.term);
             if (entry != nullptr && entry->runner == self_) tenure.lease_end_ms = std::max(tenure.lease_end_ms, end_ms);

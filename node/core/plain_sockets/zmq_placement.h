@@ -2,6 +2,7 @@
 //
 // Invariants:
 //  - Only the register makes a node the runner of an entry, and each change of the runner begins a new term.
+//  - After a start, the node connects no entry before the voters have confirmed the entries on its disk.
 //  - A lease ends kLeaseMs after the node has asked the voters, if their value still has its term.
 //  - A runner passes an entry on only when it has closed the socket. A node that takes one without that waits out the
 //    former runner's lease. So two nodes never hold a lease on one entry.
@@ -63,7 +64,7 @@ class ZmqPlacement {
     // Replaces the entry of `next.term`, if the register still has that.
     void want(StoredEntry next) { wanted_.push_back(std::move(next)); }
     void propose(Now now);
-    void renew_leases(Now now);
+    void ask_voters(Now now);
 
     const std::string& self_;
     const Lifecycle& lifecycle_;
@@ -72,12 +73,14 @@ class ZmqPlacement {
     const ZmqRegister& stored_;
     const std::vector<ZmqEntryInfo>& sockets_;
 
-    std::map<std::string, Tenure> tenures_;          // by the entry's name
-    std::map<std::string, std::uint64_t> tries_ms_;  // likewise, while the peer is not reached
+    std::map<std::string, Tenure> tenures_;               // by the entry's name
+    std::map<std::string, std::uint64_t> tries_ms_;       // likewise, while the peer is not reached
+    std::map<std::string, std::uint64_t> dead_since_ms_;  // by runner
     std::vector<AssignedEntry> assigned_;
     std::vector<StoredEntry> wanted_;
     std::shared_ptr<bool> is_proposal_over_ = std::make_shared<bool>(true);
     std::uint64_t version_ = 0, next_review_ms_ = UINT64_MAX, next_renewal_ms_ = 0;
+    bool is_confirmed_ = false;  // the voters have answered since the start
     bool is_draining_ = false, has_entries_to_pass_ = false;
 };
 

@@ -113,6 +113,19 @@ TEST_CASE("an entry goes to the node that reaches its peer, and stays there", "[
     CHECK(runners.openings == 3);
 }
 
+TEST_CASE("a node opens no entry that was removed while it was down", "[entries]") {
+    Runners runners;
+    runners.in_range = {1};
+    REQUIRE(runners.pass(15'000) == std::set<std::size_t>{1});
+    runners.world.mesh.kill(1, false);
+    runners.world.ask(RemoveZmqEntryRequest{"feed"});
+    runners.step();
+    runners.openings = 0;
+    runners.world.heal();
+    runners.pass(6'000);
+    CHECK(runners.openings == 0);
+}
+
 TEST_CASE("a node that stops passes its entry on without the wait for its lease", "[entries]") {
     Runners runners;
     REQUIRE(runners.pass(500) == std::set<std::size_t>{0});
