@@ -61,12 +61,15 @@ ConnectionLimits reserve_connections(std::size_t wanted_clients, std::size_t wan
     return {clients, peers, from_nodes - peers, plain_share, kafka, mqtt, available};
 }
 
-// An entry leaves most spare descriptors to later ones. Its least peers come out of the reserve for other nodes.
+// An entry leaves most spare descriptors to later ones. Where none are spare, the entries share a part of the reserve
+// that the journal does not need.
 std::size_t reserve_plain_peers(const ConnectionLimits& limits, std::size_t granted, std::size_t wanted) {
-    constexpr std::size_t kEach = kConnectionsPerPlainPeer * kDescriptorsPerConnection, kLeastPeers = 32, kShares = 4;
-    const std::size_t taken = limits.descriptors + kEach * granted;
-    const std::size_t available = reserve_descriptors(taken + kShares * kEach * wanted);
-    return std::min(wanted, std::max(kLeastPeers, (available - std::min(taken, available)) / kEach / kShares));
+    constexpr std::size_t kEach = kConnectionsPerPlainPeer * kDescriptorsPerConnection, kLeastPeers = 9, kShares = 8;
+    const std::size_t available = reserve_descriptors(limits.descriptors + kEach * (granted + kShares * wanted));
+    const std::size_t of_reserve = std::min(kReservedDescriptors, available / 4) / 2;
+    const std::size_t all = std::max(available - std::min(limits.descriptors, available), of_reserve) / kEach;
+    const std::size_t left = all - std::min(granted, all);
+    return std::min({wanted, left, std::max(kLeastPeers, left / kShares)});
 }
 
 }  // namespace sedge::node

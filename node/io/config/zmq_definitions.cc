@@ -35,7 +35,7 @@ Result<gateway::ZmqEntry> entry_of(const ZmqDefinition& definition) {
     const std::string& name = definition.name;
     if (name.size() > kMaxEntryNameBytes || !check_group_name(name).ok())
         return invalid_config("an entry's name has 1 to " + std::to_string(kMaxEntryNameBytes) +
-                              " letters, digits, '.', '_' or '-'");
+                              " letters, digits, '.', '_' or '-', and not only dots");
     gateway::ZmqEntry entry;
     entry.stored_name = name;
     entry.origin = "the entry '" + name + "'";

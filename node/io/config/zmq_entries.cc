@@ -95,7 +95,9 @@ std::string show_zmq_entry(const ZmqEntry& entry, const NodeConfig& config) {
 
 Status check_beside(const ZmqEntry& entry, std::span<const ZmqEntry> others) {
     for (const ZmqEntry& other : others) {
-        if (name_of(other) == name_of(entry) && other.topic == entry.topic)
+        const bool is_stored_twin = !entry.stored_name.empty() && !entry.binds && !other.binds &&
+                                    other.socket == entry.socket && endpoints_collide(other.endpoint, entry.endpoint);
+        if ((name_of(other) == name_of(entry) || is_stored_twin) && other.topic == entry.topic)
             return invalid_config("has the same socket, address and topic as " + other.origin);
         if (entry.binds && other.binds && endpoints_collide(other.endpoint, entry.endpoint))
             return address_taken(entry, other.origin);

@@ -53,7 +53,7 @@ class ConnectingSource final : public PeerSource {
     std::uint64_t deadline_ms_ = 0;  // of the current state
     std::uint64_t backoff_ms_ = 0;
     bool is_rejected_ = false;  // by the peer's ZAP handler, in the current handshake
-    Trouble trouble_;
+    Trouble trouble_{"the peer has not answered yet"};
     std::uint64_t failed_handshakes_ = 0;
 };
 

@@ -26,6 +26,12 @@ EntryReport::EntryReport(const gateway::ZmqEntry& entry)
 
 void EntryReport::update(std::uint64_t now_ms, gateway::BridgeStatus bridge, PlainSocket::Statistics socket) {
     now_ms_ = now_ms;
+    if (entry_.is_input() && socket.discarded != 0) {
+        bridge.forbidden.count += socket.discarded;
+        if (socket.discarded != socket_.discarded || bridge.forbidden.last_cause.empty())
+            bridge.forbidden.last_cause =
+                "its sender was disconnected before the node took it, as for a lost permission";
+    }
     note_drops(bridge);
     if (bridge.records != bridge_.records) last_record_ms_ = now_ms;
     bridge_ = std::move(bridge);
@@ -84,6 +90,11 @@ std::string EntryReport::subject() const {
 
 std::string EntryReport::stuck_cause() const {
     if (bridge_.stall && has_lasted(bridge_.stall->since_ms)) return bridge_.stall->cause;
+    if (socket_.gate.silent != 0 && socket_.peers != 0)
+        return "the peer's machine has not answered for 30 s; the node gives the connection up after five minutes";
+    if (is_short_of_files_ && socket_.gate.is_holding)
+        return "the limit of open files leaves the entry only " + std::to_string(entry_.max_peers) +
+               " peers, and further ones wait; raise that limit, and restart the node";
     return has_lasted(refused_since_ms_) ? socket_.trouble.cause : "";
 }
 

@@ -27,6 +27,8 @@ class EntryReport {
     void update(std::uint64_t now_ms, gateway::BridgeStatus bridge, PlainSocket::Statistics socket);
     // See exposure_note().
     void set_exposure(std::string note) { exposure_ = std::move(note); }
+    // The entry has fewer peers than it has asked for.
+    void set_short_of_files() { is_short_of_files_ = true; }
     // The next update() logs everything that has not been logged.
     void lift_log_limits();
 
@@ -64,6 +66,7 @@ class EntryReport {
     LoggedCount malformed_, forbidden_, oversized_, overflowed_, stalled_peers_, discontinuities_, cut_off_,
         dead_letters_;
     LimitLog peer_limit_;
+    bool is_short_of_files_ = false;
 };
 
 }  // namespace sedge::node

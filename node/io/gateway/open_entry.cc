@@ -87,14 +87,12 @@ void OpenEntry::stop(std::uint64_t now_ms) {
 // Without the lease, another node may have read the messages that wait here, and later ones.
 bool OpenEntry::may_close(std::uint64_t now_ms) {
     if (has_stopped() || now_ms >= lease_end_ms_) return true;
-    if (now_ms < patience_ends_ms_.value_or(gateway::kNeverMs)) return false;
     const gateway::BridgeStatus status = bridge_->status();
-    if (!config_.is_input() || status.pending_records == 0) return true;
-    // A topic that takes no records is not the peers' fault.
-    if (status.stall && now_ms >= status.stall->since_ms + kClosingPatienceMs / 2) {
+    // While the topic takes no records, messages wait in the peers' connections too.
+    if (config_.is_input() && status.stall && now_ms >= status.stall->since_ms + kClosingPatienceMs / 2)
         patience_ends_ms_ = now_ms + kClosingPatienceMs;
-        return false;
-    }
+    if (now_ms < patience_ends_ms_.value_or(gateway::kNeverMs)) return false;
+    if (!config_.is_input() || status.pending_records == 0) return true;
     for (const gateway::PeerId peer : std::vector(socket_.peers())) {
         socket_.cut_off(peer, "it keeps sending to an entry that is closing");
         has_cut_off_peers_ = true;

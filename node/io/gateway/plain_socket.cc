@@ -20,6 +20,7 @@ constexpr std::size_t kMessagesBetweenDispatches = 128;
 // libzmq reports no event when it has no descriptor for a connection.
 constexpr std::uint64_t kPlainAttachTimeoutMs = 10'000;
 constexpr std::uint64_t kPlainSweepIntervalMs = 500;
+constexpr std::uint64_t kSilenceCheckMs = 5'000;
 constexpr int kLastRepliesMs = 1'000;
 
 bool has_budgeted_input(const gateway::ZmqEntry& entry) { return entry.is_input() || entry.has_requests(); }
@@ -77,6 +78,7 @@ std::uint64_t PlainSocket::poll(std::uint64_t now_ms) {
         find_old_handshakes();
     }
     if (now_ms >= next_sweep_ms_) next_sweep_ms_ = sweep();
+    if (now_ms >= next_silence_check_ms_ && !established_.empty()) find_silent_peers();
     return std::min(source_->poll(now_ms), next_sweep_ms_);
 }
 
@@ -165,6 +167,14 @@ std::uint64_t PlainSocket::sweep() {
     return next_ms;
 }
 
+// A silent worker holds a job, and a silent peer keeps a stored entry from a node that reaches it. A PUSH socket would
+// lose what it has written during a fade, so it stays.
+void PlainSocket::find_silent_peers() {
+    next_silence_check_ms_ = now_ms_ + kSilenceCheckMs;
+    const bool can_move = !entry_.binds && !entry_.stored_name.empty();
+    if (entry_.has_workers() || can_move) gate_.find_silent(entry_.socket != gateway::SocketKind::pull);
+}
+
 void PlainSocket::reauthenticate() {
     for (const ConnectionNumber number : source_->take_revoked()) {
         connections_.at(number).is_revoked = true;
@@ -175,7 +185,7 @@ void PlainSocket::reauthenticate() {
 }
 
 PlainSocket::Statistics PlainSocket::statistics() const {
-    return {established_.size(), source_->failed_handshakes(), gate_.statistics(), source_->trouble()};
+    return {established_.size(), source_->failed_handshakes(), gate_.statistics(), source_->trouble(), discarded_};
 }
 
 // --- Input ---
@@ -215,6 +225,7 @@ std::optional<gateway::ReceivedMessage> PlainSocket::receive() {
         if (!peer.is_revoked)
             return gateway::ReceivedMessage{number, frame_views_, peer.user,
                                             peer.permitted.passes_all() ? nullptr : &peer.permitted};
+        ++discarded_;
     }
 }
 

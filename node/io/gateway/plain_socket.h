@@ -36,6 +36,7 @@ class PlainSocket final : public gateway::PeerSocket {
         std::uint64_t failed_handshakes = 0;
         GateStatistics gate;
         PeerSource::Trouble trouble;
+        std::uint64_t discarded = 0;  // messages of peers that had lost their permission, or were cut off
     };
 
     // `entry` must outlive the socket. Throws zmq::error_t or std::system_error if the process is out of descriptors.
@@ -84,6 +85,7 @@ class PlainSocket final : public gateway::PeerSocket {
     void identify(ConnectionNumber number, Peer& peer);
     void detach(ConnectionNumber number);
     void mark_readable(ConnectionNumber number);
+    void find_silent_peers();
     std::uint64_t sweep();
 
     const Shared shared_;
@@ -99,7 +101,7 @@ class PlainSocket final : public gateway::PeerSocket {
     std::vector<zmq::message_t> frames_;  // of the last message
     std::vector<ByteView> frame_views_;
     std::size_t received_since_dispatch_ = 0;
-    std::uint64_t now_ms_ = 0;
+    std::uint64_t now_ms_ = 0, next_silence_check_ms_ = 0, discarded_ = 0;
     std::uint64_t next_sweep_ms_ = gateway::kNeverMs;
     bool has_news_ = false;
     bool is_finishing_ = false;

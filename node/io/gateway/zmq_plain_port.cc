@@ -81,11 +81,17 @@ Status ZmqPlainPort::add_stored(const AssignedEntry& assigned) {
     if (!config.ok()) return config.status();
     if (Status status = check_at_node(*config, options_.config, options_.config.zmq_entries); !status.ok())
         return status;
-    std::size_t granted_peers = 0;
-    for (const auto& [id, entry] : entries_)
-        granted_peers += entry->term() != 0 && entry->config().binds ? entry->config().max_peers : 0;
-    if (config->binds) config.value().max_peers = options_.reserve_peers(granted_peers, config->max_peers);
-    return add(std::move(config).value(), assigned.definition, assigned.term);
+    // The socket itself counts as a peer.
+    const auto peers_of = [](const gateway::ZmqEntry& entry) { return 1 + (entry.binds ? entry.max_peers : 1); };
+    std::size_t granted = 0;
+    for (const auto& [id, entry] : entries_) granted += entry->term() != 0 ? peers_of(entry->config()) : 0;
+    const std::size_t wanted = peers_of(*config), allowed = options_.reserve_peers(granted, wanted);
+    if (allowed < 2)
+        return invalid_config("the node has too few open files; raise their limit, or lower other entries' max_peers");
+    if (config->binds) config.value().max_peers = allowed - 1;
+    Status status = add(std::move(config).value(), assigned.definition, assigned.term);
+    if (status.ok() && allowed < wanted) entries_.at(std::to_string(opened_))->report().set_short_of_files();
+    return status;
 }
 
 // A socket opens only when its predecessor has closed, so that no message overtakes those which that one has read.
@@ -233,15 +239,20 @@ void ZmqPlainPort::note_loss(const std::string& name, std::string message) {
         losses_[name] = {std::move(message), now_.monotonic_ms + EntryReport::kDroppingForMs};
 }
 
-// PUB and SUB drop what is published while they are apart.
+// PUB and SUB drop what is published while they are apart, and PUSH keeps sending to a connection that has died.
 void ZmqPlainPort::note_takeover(const OpenEntry& entry) {
     const gateway::ZmqEntry& config = entry.config();
-    if (config.has_group() || (config.socket != gateway::SocketKind::sub && config.socket != gateway::SocketKind::pub))
-        return;
+    if (config.has_group() || config.has_requests()) return;
     const auto assigned = std::ranges::find(board_->assigned(), entry.term(), &AssignedEntry::term);
     if (assigned == board_->assigned().end() || assigned->former_runner.empty()) return;
-    note_loss(config.stored_name, "the entry has moved here from node '" + assigned->former_runner +
-                                      "', and misses what was published in between");
+    const std::string moved = "the entry has moved here from node '" + assigned->former_runner + "'";
+    if (config.socket != gateway::SocketKind::pull) {
+        note_loss(config.stored_name, moved + ", and misses what was published in between");
+    } else if (assigned->follows_failure) {
+        note_loss(config.stored_name, moved +
+                                          ", which has failed. Without ZMQ_HEARTBEAT_IVL, the PUSH socket may send "
+                                          "every second message to that node for some minutes");
+    }
 }
 
 void ZmqPlainPort::publish() {

@@ -67,6 +67,28 @@ def test_a_taken_port_is_a_problem_until_it_is_free(node, sockets):
     assert ask(sockets.open(zmq.REQ, address), b"2") == [b"OK"]
 
 
+def test_entries_leave_the_node_its_open_files(new_node, sockets):
+    node = new_node()
+    node.prefix = ["prlimit", "--nofile=1024"]
+    Sedge(node.start()).run("topic", "create", "t")
+    for number in range(6):
+        address = add_entry(node, f"in-{number}", "pull")
+        for _ in range(30):
+            sockets.open(zmq.PUSH, address, reconnect_ivl=1000)
+    assert "open files" in wait_until(lambda: health(node, "zmq_stuck"), "a full entry is reported")[0]
+    assert "open files" in health(node, "zmq_not_running")[0]
+    assert node.open_files() < 512
+
+
+def test_a_removed_input_keeps_its_messages_for_a_missing_topic(node, sockets):
+    sedge = Sedge(node)
+    sockets.open(zmq.PUSH, add_entry(node, "in", "pull", topic="late")).send(b"1")
+    wait_until(lambda: sedge.json("zmq", "describe", "in")["sockets"][0]["peers"], "the sender has connected")
+    assert b"closes once it has stored" in sedge.run("zmq", "remove", "in").stderr
+    sedge.run("topic", "create", "late")
+    assert sedge.lines("consume", "late", "-n", "1") == ["1"]
+
+
 def test_programs_without_a_time_out_outlast_replaced_entries_and_a_stop(node, sockets):
     front, back = add_entry(node, "in", "rep in"), add_entry(node, "out", "rep", "-c", "stop_reply=")
     worker = sockets.open(zmq.REQ, back)

@@ -66,6 +66,10 @@ void Gate::cork_output() {
     network_.call([this] { port_->cork_output(); });
 }
 
+void Gate::find_silent(bool cuts_off) {
+    network_.post([port = port_, cuts_off] { port->find_silent(cuts_off); });
+}
+
 void Gate::stop_listening() {
     network_.call([this] { port_->stop_listening(); });
 }

@@ -68,6 +68,9 @@ class Gate {
     // Disconnects a peer whose machine has taken no byte of its output for some seconds. Call it about once a second
     // for as long as the peer is suspected.
     void cut_off_if_not_reading(ConnectionNumber connection);
+    // Counts or disconnects the peers whose machines have answered no packet for 30 s. Unlike TCP's own time-out, this
+    // spares a peer that only does not read.
+    void find_silent(bool cuts_off);
     // Like cut_off(), but it is not counted as a broken limit.
     void hang_up(ConnectionNumber connection);
     // GateOptions::max_unsent_bytes no longer applies to the connection.

@@ -177,6 +177,16 @@ void GateConnection::cork_outer() {
     is_corked_ = ::setsockopt(outer_.native_handle(), IPPROTO_TCP, TCP_CORK, &is_on, sizeof is_on) == 0;
 }
 
+// Keepalive makes an idle peer answer too.
+bool GateConnection::is_silent() {
+    constexpr std::uint32_t kSilentPeerMs = 30'000;
+    tcp_info info{};
+    socklen_t size = sizeof info;
+    return ::getsockopt(outer_.native_handle(), IPPROTO_TCP, TCP_INFO, &info, &size) == 0 &&
+           (info.tcpi_retransmits > 1 || info.tcpi_probes > 1) && info.tcpi_last_ack_recv >= kSilentPeerMs &&
+           info.tcpi_last_data_recv >= kSilentPeerMs;
+}
+
 void GateConnection::shut_down_inner() {
     asio::error_code ignored;
     inner_.shutdown(asio::socket_base::shutdown_send, ignored);

@@ -68,6 +68,7 @@ class GateConnection : public std::enable_shared_from_this<GateConnection> {
     // Tells the peer that nothing more will come. Its input is still read.
     void shut_down_outer();
     void cork_outer();
+    bool is_silent();
     // Tells libzmq that the peer is gone.
     void shut_down_inner();
     // libzmq has dropped the connection. The peer gets a moment to read the last bytes, such as an ERROR command.

@@ -107,6 +107,17 @@ void GatePort::cut_off(ConnectionNumber number, std::string_view reason) {
     found->second.connection->cut_off();
 }
 
+void GatePort::find_silent(bool cuts_off) {
+    std::vector<ConnectionNumber> silent;
+    for (const auto& [number, entry] : entries_) {
+        if (entry.connection->is_silent()) silent.push_back(number);
+    }
+    statistics_.silent = cuts_off ? 0 : silent.size();
+    mailbox_->publish(statistics_);
+    if (!cuts_off) return;
+    for (const ConnectionNumber number : silent) cut_off(number, "the peer's machine has not answered for 30 s");
+}
+
 void GatePort::cut_off_if_not_reading(ConnectionNumber number) {
     constexpr std::chrono::seconds kReaderPatience{5};
     const auto found = entries_.find(number);

@@ -28,6 +28,7 @@ class GatePort final : public GateConnection::Owner, public std::enable_shared_f
     void adopt(StreamSocket outer);
     void end_output();
     void cork_output();
+    void find_silent(bool cuts_off);
     void dial(std::shared_ptr<GateDialer> dialer);
     void delay_dial(std::chrono::milliseconds delay);
     // Closes the listeners, and the connections that libzmq has not attached to.
