@@ -46,12 +46,13 @@ def command(*words: str) -> Linter:
 def plan(paths: list[Path], options: argparse.Namespace) -> list[tuple[str, Linter, list[Path]]]:
     """Returns (name, linter, files) for each linter that has work to do."""
     cpp = [path for path in paths if path.suffix in (".h", ".cc")]
+    c = [path for path in paths if path.suffix == ".c"]
     python = [path for path in paths if path.suffix == ".py"]
     python_source = [path for path in python if not path.is_relative_to(ROOT / "tests")]
     clang_format = ["clang-format", f"--style=file:{ROOT / '.clang-format'}"]
     # With --fix, ruff formats first, because its check reports long lines that formatting would shorten.
     steps = [
-        ("clang-format", command(*clang_format, *(["-i"] if options.fix else ["--dry-run", "-Werror"])), cpp),
+        ("clang-format", command(*clang_format, *(["-i"] if options.fix else ["--dry-run", "-Werror"])), cpp + c),
         ("ruff format", command(RUFF, "format", *([] if options.fix else ["--diff"])), python),
         ("ruff check", command(RUFF, "check", "--output-format=concise", *(["--fix"] if options.fix else [])), python),
         ("mypy", command("/usr/bin/mypy", "--config-file=.mypy.ini"), python_source),

@@ -18,6 +18,7 @@ NOT_RUN = [
     ("operations.md", "force-quorum", "is rejected unless a mesh has lost its majority"),
     ("recipes.md", "cryptsetup", "erases a partition, and needs the kernel's device mapper"),
     ("uplinks.md", "kafka-acls.sh", "needs a Kafka cluster and its tools"),
+    ("zeromq.md", "npm install", "needs Node.js; scripts/test_languages runs these programs"),
 ]
 
 

@@ -24,7 +24,6 @@ def reader(tmp_path):
 def terminal(reader):
     """The arguments of subprocess.Popen() for a terminal in the reader's checkout."""
     make_checkout(reader.folder)
-    (reader.folder / "docs").symlink_to(ROOT / "docs")
     environment = reader.environment | {"PATH": f"{reader.folder}/tools:{os.environ['PATH']}"}
     return {"cwd": reader.folder, "env": environment, "stdin": subprocess.DEVNULL}
 

@@ -1,14 +1,16 @@
 """The examples that speak the protocol from JavaScript, Go and Java. scripts/test_languages builds and runs them."""
 
 import os
+import subprocess
 from pathlib import Path
 
 import msgpack
 import pytest
 import zmq
 
-from harness import Client, Sedge
+from harness import Client, Sedge, wait_until
 from harness.node import PATIENCE_S
+from harness.plain import add_entry
 
 BUILT = Path(os.environ["SEDGE_EXAMPLES"])
 COMMANDS = {
@@ -80,3 +82,21 @@ def test_silence_ends_in_a_timeout(start, scripted_node, secured):
     examples = [start([*words, "t", "k", "v"], SEDGE_NODES=each) for words in COMMANDS.values() for each in addresses]
     for example in examples:
         assert (example.wait(), example.lines()) == (1, []) and "no response to produce" in example.errors()
+
+
+@pytest.mark.parametrize("language", ["c", "javascript"])
+def test_plain_sender_and_worker(start, node, language, tmp_path):
+    def command(name):
+        if language == "javascript":
+            return ["node", BUILT / f"javascript/{name}.js"]
+        source = Path(__file__).parents[2] / f"client/examples/c/{name}.c"
+        subprocess.run(["cc", "-Wall", "-Werror", "-o", tmp_path / name, source, "-lzmq"], check=True)
+        return [tmp_path / name]
+
+    topic = f"plain-{language}"
+    Sedge(node).run("topic", "create", topic)
+    front = add_entry(node, f"{topic}-in", "rep in", topic=topic)
+    worker = start([*command("plain_worker"), add_entry(node, f"{topic}-out", "req", topic=topic)])
+    for value in ("1", "2"):
+        assert start([*command("plain_sender"), "k", value, front]).wait() == 0
+    wait_until(lambda: worker.lines() == ["1", "2"], "the worker prints both jobs")
