@@ -81,6 +81,9 @@ GOALS = {
     "P21 index": Goal(64, 32, True, " B"),
     "P22 key": Goal(2, 10),
     "P22 hour": Goal(20, 100),
+    "Z1": Goal(0.45, 0.8),
+    "Z2": Goal(2, 1.1, True),
+    "Z3": Goal(0.4, 0.8),
 }
 
 

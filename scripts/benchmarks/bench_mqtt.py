@@ -6,7 +6,6 @@ import json
 import os
 import resource
 import socket
-import statistics
 import subprocess
 import tempfile
 import time
@@ -15,7 +14,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-from bench_goals import add_check_option, report_goals
+from bench_goals import add_check_option
+from bench_pairs import Samples, print_table
 from free_ports import free_base_port
 
 BROKERS = ("Sedge", "Mosquitto")
@@ -23,7 +23,6 @@ WINDOWS = (1, 20)  # a device that waits for each PUBACK, and the default of lib
 SESSIONS = ("clean", "persistent")
 PATIENCE_S = 120
 FAN_OUT_WINDOW = 20  # messages that some subscriber has yet to get
-Samples = dict[tuple[str, str, str], list[float]]  # by goal, if the row has one, by row and by broker
 
 
 @dataclass
@@ -129,22 +128,6 @@ def measure_memory(name: str, session: str, options: argparse.Namespace, samples
     samples["P19 memory", f"{row}: MB resident in all", name].append(after_mb)
 
 
-def print_table(samples: Samples, checks: bool) -> None:
-    def shown(number: float) -> str:
-        return f"{number:,.0f}" if number >= 100 else f"{number:.1f}"
-
-    print("| Median (least to most) | Sedge | Mosquitto | Ratio |\n|---|---|---|---|")
-    goals = []
-    for goal, row in dict.fromkeys(key[:2] for key in samples):
-        columns = [samples[goal, row, name] for name in BROKERS]
-        ours, theirs = (statistics.median(each) for each in columns)
-        cells = [f"{shown(statistics.median(each))} ({shown(min(each))} to {shown(max(each))})" for each in columns]
-        print(f"| {row} | {' | '.join(cells)} | {f'{ours / theirs:.2f}' if theirs > 0 else '-'} |")
-        goals += [(goal, row, ours / theirs)] if goal else []
-    print()
-    report_goals(goals, checks)
-
-
 def main() -> None:
     parser = argparse.ArgumentParser(prog="scripts/bench_mqtt", description=__doc__)
     parser.add_argument("--bin", type=Path, required=True, help="the folder of sedged, sedge and mqtt_load")
@@ -173,7 +156,7 @@ def main() -> None:
         for session in SESSIONS:
             for name in order:
                 measure_memory(name, session, options, samples)
-    print_table(samples, options.check)
+    print_table(samples, BROKERS, options.check)
 
 
 if __name__ == "__main__":

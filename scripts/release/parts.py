@@ -57,5 +57,6 @@ def all_parts() -> Parts:
         "bench.peers": "scripts/bench_peers --check",
         "bench.kafka": "scripts/bench_kafka_tools --check",
         "bench.mqtt": "scripts/bench_mqtt --check",
+        "bench.zmq": "scripts/bench_zmq --check",
     }
     return {name: command.split() for name, command in commands.items()}

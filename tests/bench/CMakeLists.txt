@@ -14,6 +14,10 @@ endif()
 add_executable(mqtt_load mqtt_load.cc)
 target_link_libraries(mqtt_load PRIVATE sedge_options sedge_gateway)
 
+# The load generator of scripts/bench_zmq, and the bare sockets that it holds Sedge against.
+add_executable(zmq_load zmq_load.cc)
+target_link_libraries(zmq_load PRIVATE sedge_options PkgConfig::zmq Threads::Threads)
+
 add_executable(msgpack_cost msgpack_cost.cc)
 target_link_libraries(msgpack_cost PRIVATE sedge_options sedge_schema)
 sedge_test(NAME bench.msgpack_cost COMMAND msgpack_cost)
