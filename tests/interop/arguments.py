@@ -17,7 +17,7 @@ def read_options() -> argparse.Namespace:
     known = scenarios()
     parser = argparse.ArgumentParser(
         prog="scripts/interop",
-        description="Runs engines and tools of Kafka's ecosystem against three nodes on loopback, kills nodes\n"
+        description="Runs real programs for Kafka, MQTT and ZeroMQ against three nodes on loopback, kills nodes\n"
         "meanwhile, and compares each result with the known answer. Logs stay in build/interop/logs.",
         epilog="scenarios:\n" + "\n".join(f"  {name:<14}{summary}" for name, summary in known.items()),
         formatter_class=argparse.RawDescriptionHelpFormatter,
