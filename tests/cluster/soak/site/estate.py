@@ -11,6 +11,7 @@ from mqtt_support import V311, Device
 from .cloud import Cloud
 from .log_shipper import LogShipper
 from .place import Place
+from .plain_jobs import PlainJobs
 from .shared_keys import SharedKeys
 from .streams import KEYS, SENSORS, UPWARD, Stream, Writer, check_once, first_lacking
 from .waiting import settle
@@ -24,7 +25,7 @@ class Site:
         grants = [("manage", "topic", f"{self.name}.*"), ("read", "topic", "commands"), ("read", "topic", "settings")]
         self.keys = add_user(hub.nodes, self.name, grants)
         self.has_dropped = False
-        self.shipper = None  # until the estate is upgraded
+        self.shipper = self.jobs = None  # until the estate is upgraded
         self.heard = []
         self.may_repeat = 0  # so many commands: the site has gone back to a time before them
         self.create_events()
@@ -162,6 +163,7 @@ class Estate:
         self.shared, self.cloud = SharedKeys(self), Cloud(self)
         for site in self.sites:
             site.shipper = LogShipper(site, self.made.folder)
+            site.jobs = PlainJobs(site.place)
             site.link()
         self.shared.write()
 
@@ -186,6 +188,8 @@ class Estate:
             if self.cloud:
                 self.cloud.check_pulls(site)
                 site.shipper.check(self.hub, self.patience_s)
+                site.check_flowing([site.jobs.stream])
+                site.jobs.check(self.patience_s)
             if site.panel:
                 site.panel.check(self.draw.choice(site.place.nodes), self.patience_s)
         if self.shared:
@@ -202,7 +206,7 @@ class Estate:
             settle(trouble, self.patience_s)
 
     def stop(self):
-        writers = [writer for site in self.sites for writer in (*site.writers, site.shipper) if writer]
+        writers = [writer for site in self.sites for writer in (*site.writers, site.shipper, site.jobs) if writer]
         for writer in writers:
             writer.stopping.set()
         for writer in writers:

@@ -56,7 +56,8 @@ class Operator:
     @contextmanager
     def _losing_the_disks(self, site):
         """What the site acknowledges from here on may go with its disks, until the block ends."""
-        starts = {stream: stream.acknowledged() for stream in site.streams}
+        streams = site.streams + ([site.jobs.stream] if site.jobs else [])
+        starts = {stream: stream.acknowledged() for stream in streams}
         yield
         for stream, safe in starts.items():
             stream.forgiven |= set(range(stream.sent)) - safe
