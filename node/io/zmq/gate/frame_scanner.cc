@@ -83,7 +83,8 @@ void FrameScanner::on_size(std::uint8_t byte) {
 std::size_t FrameScanner::on_body(ByteView bytes) {
     // A command starts with the length of its name. libzmq discards PING, PONG and ERROR, but queues SUBSCRIBE and
     // CANCEL like messages.
-    constexpr std::byte kLongestDiscardedName{5};
+    constexpr std::byte kLongestDiscardedName{5}, kHeartbeatName{4};
+    if (kind_ == Kind::command && body_bytes_seen_ == 0 && bytes.front() == kHeartbeatName) has_heartbeats_ = true;
     if (kind_ == Kind::command && body_bytes_seen_ == 0 && bytes.front() > kLongestDiscardedName) {
         if (!rules_.is_send_only) {
             violation_ = "the port takes no subscriptions";

@@ -66,6 +66,11 @@ class FrameScanner {
     // Whether the latest frame to begin is such a one.
     bool is_message_frame() const { return kind_ == Kind::part || kind_ == Kind::last_part; }
     bool is_version_2() const { return is_version_2_; }
+    // In plain text, a command with a name as long as PING has passed.
+    bool has_heartbeats() const { return has_heartbeats_; }
+    bool is_between_messages() const {
+        return state_ == State::flags && frames_begun_ >= handshake_frames() && kind_ != Kind::part;
+    }
     // Of encrypted frames: whether the latest has the size of a PING, and how many have had that of a PONG.
     bool is_ping_sized() const { return is_encrypted_ && body_bytes_ == kPingBytes + kCurveOverheadBytes; }
     std::uint64_t pong_sized_frames() const { return pong_sized_frames_; }
@@ -94,6 +99,7 @@ class FrameScanner {
     FrameRules rules_;
     State state_ = State::greeting;
     Kind kind_ = Kind::handshake;
+    bool has_heartbeats_ = false;
     bool is_version_2_ = false;
     bool is_encrypted_ = false;
     std::size_t curve_name_bytes_seen_ = 0;  // at their places in the greeting

@@ -168,6 +168,7 @@ void GateConnection::close_outer() {
 }
 
 void GateConnection::shut_down_outer() {
+    is_shut_down_ = true;
     asio::error_code ignored;
     outer_.shutdown(asio::socket_base::shutdown_send, ignored);
 }
@@ -175,6 +176,12 @@ void GateConnection::shut_down_outer() {
 void GateConnection::cork_outer() {
     const int is_on = 1;
     is_corked_ = ::setsockopt(outer_.native_handle(), IPPROTO_TCP, TCP_CORK, &is_on, sizeof is_on) == 0;
+}
+
+void GateConnection::send_pong() {
+    if (!outer_.is_open() || is_shut_down_ || !output_frames_.is_between_messages() || unsent_bytes() != 0) return;
+    const SharedBytes pong = SharedBytes::copy_of(as_bytes(std::string_view("\4\5\4PONG")));  // flags, size, name
+    output_.forward({&pong, 1});
 }
 
 // Keepalive makes an idle peer answer too.

@@ -69,6 +69,8 @@ class GateConnection : public std::enable_shared_from_this<GateConnection> {
     void shut_down_outer();
     void cork_outer();
     bool is_silent();
+    // Does nothing while other output is under way.
+    void send_pong();
     // Tells libzmq that the peer is gone.
     void shut_down_inner();
     // libzmq has dropped the connection. The peer gets a moment to read the last bytes, such as an ERROR command.
@@ -118,7 +120,7 @@ class GateConnection : public std::enable_shared_from_this<GateConnection> {
     std::deque<std::pair<std::uint64_t, std::shared_ptr<void>>> receipts_;
     std::pair<std::uint64_t, int> output_seen_{};  // the bytes written to the outer socket, and those still in it
     std::chrono::steady_clock::time_point output_seen_since_{};
-    bool is_corked_ = false;
+    bool is_corked_ = false, is_shut_down_ = false;
 };
 
 }  // namespace sedge::node

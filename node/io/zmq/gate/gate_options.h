@@ -17,6 +17,8 @@ struct GateOptions {
     // Under CURVE, heartbeats cost nothing (heartbeat_credit.h). The socket's owner must then report every frame of
     // kPongBytes that it sends.
     bool credits_heartbeats = false;
+    // A peer that is held back gets PONGs, since its PINGs wait behind its messages. CURVE does not allow that.
+    bool answers_held_peers = false;
     int greeting_timeout_ms = 5'000;
     // 0: a peer that does not read blocks its queue in libzmq, and the sender must bound that queue. Otherwise the
     // gate buffers this much for all peers together, and then disconnects the peer with the largest backlog.

@@ -10,6 +10,7 @@ namespace sedge::node {
 namespace {
 
 constexpr std::chrono::milliseconds kGateProbeInterval{10};
+constexpr std::chrono::milliseconds kHeldPongInterval{500};
 // While a port is full, a peer may hold up each step of its handshake for kStalledChecks of these intervals.
 constexpr std::chrono::milliseconds kEvictionInterval{100};
 constexpr int kStalledChecks = 5;
@@ -26,7 +27,8 @@ GatePort::GatePort(NetworkThread& network, const GateOptions& options, std::shar
       budget_(options.limits),
       pumps_{network.pump_buffers()},
       probe_timer_(context_),
-      eviction_timer_(context_) {}
+      eviction_timer_(context_),
+      pong_timer_(context_) {}
 
 // --- Opening and closing ---
 
@@ -185,6 +187,7 @@ void GatePort::close() {
     while (!entries_.empty()) on_inner_closed(entries_.begin()->first);
     probe_timer_.cancel();
     eviction_timer_.cancel();
+    pong_timer_.cancel();
 }
 
 void GatePort::on_connections_changed() {
@@ -237,8 +240,26 @@ std::size_t GatePort::allowance(ConnectionNumber number) {
     const std::size_t bytes = budget_.allowance(number, now_ms);
     if (bytes != 0) return bytes;
     paused_.insert(number);
+    schedule_pongs();
     settle();  // asks to be woken by the next credit
     return 0;
+}
+
+// Only for peers that expect them: output to a peer that has closed its socket resets the connection, with its
+// messages.
+void GatePort::schedule_pongs() {
+    if (!options_.answers_held_peers || paused_.empty() || are_pongs_scheduled_) return;
+    are_pongs_scheduled_ = true;
+    pong_timer_.expires_after(kHeldPongInterval);
+    pong_timer_.async_wait([self = shared_from_this()](asio::error_code error) {
+        self->are_pongs_scheduled_ = false;
+        if (error) return;
+        for (const auto& [number, entry] : self->entries_) {
+            if (self->paused_.contains(number) && self->budget_.scanner(number).has_heartbeats())
+                entry.connection->send_pong();
+        }
+        self->schedule_pongs();
+    });
 }
 
 bool GatePort::on_input(ConnectionNumber number, ByteView bytes) {

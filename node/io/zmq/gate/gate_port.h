@@ -78,6 +78,7 @@ class GatePort final : public GateConnection::Owner, public std::enable_shared_f
     Entry& add(ConnectionNumber number, StreamSocket outer);
     bool after_input(ConnectionNumber number, const std::vector<ReceiveBudget::Rejection>& rejections);
     void apply_credits();
+    void schedule_pongs();
     void schedule_probes();
     void run_probes();
     void schedule_eviction();
@@ -101,6 +102,8 @@ class GatePort final : public GateConnection::Owner, public std::enable_shared_f
     asio::steady_timer probe_timer_;
     bool are_probes_scheduled_ = false;
     asio::steady_timer eviction_timer_;
+    asio::steady_timer pong_timer_;
+    bool are_pongs_scheduled_ = false;
     bool is_eviction_scheduled_ = false;
     std::optional<LargeBlocksMapped> large_blocks_mapped_;
     GateStatistics statistics_;
