@@ -32,9 +32,13 @@ void EntryReport::update(std::uint64_t now_ms, gateway::BridgeStatus bridge, Pla
             bridge.forbidden.last_cause =
                 "its sender was disconnected before the node took it, as for a lost permission";
     }
-    note_drops(bridge);
+    note_drops(bridge, socket.gate);
     if (bridge.records != bridge_.records) last_record_ms_ = now_ms;
     bridge_ = std::move(bridge);
+    if (socket.peers != 0) excused_handshakes_ = socket.failed_handshakes;
+    if (entry_.binds && socket.failed_handshakes > excused_handshakes_)
+        socket.trouble.cause = std::string("a peer has failed its handshake; check that it is a ") +
+                               counterpart_of(entry_.socket) + " socket, and its CURVE keys and permissions";
     socket_ = std::move(socket);
     track_since(without_peer_since_ms_, socket_.peers == 0, now_ms);
     track_since(refused_since_ms_, socket_.trouble.is_refusal, now_ms);
@@ -52,16 +56,25 @@ void EntryReport::update(std::uint64_t now_ms, gateway::BridgeStatus bridge, Pla
         cut_off_);
 }
 
-void EntryReport::note_drops(const gateway::BridgeStatus& fresh) {
+void EntryReport::note_drops(const gateway::BridgeStatus& fresh, const GateStatistics& gate) {
     using Status = gateway::BridgeStatus;
     if (now_ms_ >= dropping_until_ms_) recent_drops_ = 0;
-    for (const auto kind :
-         {&Status::malformed, &Status::forbidden, &Status::oversized, &Status::overflowed, &Status::discontinuities}) {
-        if ((fresh.*kind).count <= (bridge_.*kind).count) continue;
-        recent_drops_ += (fresh.*kind).count - (bridge_.*kind).count;
-        drop_cause_ = (fresh.*kind).last_cause;
+    const auto note = [this](std::uint64_t before, const gateway::Incidents& now) {
+        if (now.count <= before) return;
+        recent_drops_ += now.count - before;
+        drop_cause_ = now.last_cause;
         dropping_until_ms_ = now_ms_ + kDroppingForMs;
-    }
+    };
+    for (const auto kind :
+         {&Status::malformed, &Status::forbidden, &Status::oversized, &Status::overflowed, &Status::discontinuities})
+        note((bridge_.*kind).count, fresh.*kind);
+    if (entry_.has_workers() || gate.cut_off == socket_.gate.cut_off) return;
+    const bool may_subscribe =
+        entry_.socket == gateway::SocketKind::pub && gate.last_cut_off_reason.ends_with("too large");
+    note(socket_.gate.cut_off,
+         {gate.cut_off, "it has disconnected " + gate.last_cut_off_address + ": " +
+                            std::string(may_subscribe ? "a subscriber may make 4,096 subscriptions of 512 bytes"
+                                                      : gate.last_cut_off_reason)});
 }
 
 void EntryReport::lift_log_limits() {
@@ -123,6 +136,8 @@ void EntryReport::add_health(std::vector<HealthProblem>& problems, std::vector<H
     if (!has_lasted(without_peer_since_ms_) || refused_since_ms_) return;
     if (!entry_.binds) {
         notes.push_back({HealthKind("zmq_no_peer"), subject(), socket_.trouble.cause + "; the node keeps trying"});
+    } else if (!socket_.trouble.cause.empty()) {
+        notes.push_back({HealthKind("zmq_no_peer"), subject(), socket_.trouble.cause});
     } else if (entry_.has_group()) {
         notes.push_back({HealthKind("zmq_no_peer"), subject(),
                          std::string("no ") + counterpart_of(entry_.socket) +

@@ -48,7 +48,7 @@ class EntryReport {
     };
 
     void log(std::string_view event, const gateway::Incidents& incidents, LoggedCount& logged) const;
-    void note_drops(const gateway::BridgeStatus& fresh);
+    void note_drops(const gateway::BridgeStatus& fresh, const GateStatistics& gate);
     // Empty if the entry is not stuck.
     std::string stuck_cause() const;
     bool has_lasted(std::optional<std::uint64_t> since_ms) const;
@@ -61,6 +61,7 @@ class EntryReport {
     PlainSocket::Statistics socket_;
     std::optional<std::uint64_t> without_peer_since_ms_;
     std::optional<std::uint64_t> refused_since_ms_, last_record_ms_;
+    std::uint64_t excused_handshakes_ = 0;  // that had failed when the entry last had a peer
     std::uint64_t recent_drops_ = 0, dropping_until_ms_ = 0;
     std::string drop_cause_, exposure_;
     LoggedCount malformed_, forbidden_, oversized_, overflowed_, stalled_peers_, discontinuities_, cut_off_,

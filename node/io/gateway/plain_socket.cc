@@ -31,6 +31,7 @@ GateOptions plain_gate_options(const gateway::ZmqEntry& entry, const EntrySecuri
     gate.security = security.server;
     gate.greeting_timeout_ms = PlainConnection::kHandshakeTimeoutMs;
     gate.credits_heartbeats = true;
+    gate.answers_held_peers = entry.is_input();
     if (has_budgeted_input(entry)) {
         gate.limits.frame_bytes = kMaxPlainMessageBytes;
         gate.limits.message_cost = message_cost(kMaxPlainMessageBytes, gateway::kMaxZmqFrames);
@@ -222,6 +223,10 @@ std::optional<gateway::ReceivedMessage> PlainSocket::receive() {
             bytes += frame_views_.emplace_back(each.data<std::byte>(), each.size()).size();
         if (has_budgeted_input(entry_)) gate_.on_taken(number, bytes, frames_.size(), peer.is_encrypted);
         if (peer.delivered_frames) gate_.on_subscriptions(number, frames_.size());
+        // ZMQ_PROBE_ROUTER begins a connection with an empty frame, which is no request.
+        const bool is_probe = !peer.has_sent && entry_.has_requests() && frames_.size() == 1 && bytes == 0;
+        peer.has_sent = true;
+        if (is_probe) continue;
         if (!peer.is_revoked)
             return gateway::ReceivedMessage{number, frame_views_, peer.user,
                                             peer.permitted.passes_all() ? nullptr : &peer.permitted};

@@ -76,6 +76,7 @@ class PlainSocket final : public gateway::PeerSocket {
         bool is_established = false;
         bool is_revoked = false;
         bool is_readable = false;
+        bool has_sent = false;
     };
 
     void attach(const GateMailbox::Arrival& arrival);
