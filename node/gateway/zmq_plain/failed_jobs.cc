@@ -60,7 +60,8 @@ void FailedJobs::forget(const JobQueue::Job& job) {
 
 void FailedJobs::give_up(std::uint64_t now_ms, JobId id) {
     now_ms_ = now_ms;
-    producer_ ? unburied_.push_back(id) : hold(id, "give the entry a dead_letter topic");
+    producer_ ? unburied_.push_back(id)
+              : hold(id, "give the entry a dead_letter topic, or restart the node to try the job again");
 }
 
 void FailedJobs::on_outcome(JobId id, const Status& outcome) {
@@ -128,6 +129,7 @@ std::uint64_t FailedJobs::review_held() {
     });
     group_call_.start(DescribeGroupRequest{options_.group}, [this](const Reply& reply) {
         if (const auto* described = std::get_if<DescribeGroupResponse>(&reply.body)) on_offsets(described->offsets);
+        if (reply.status().code == ErrorCode::unknown_group) on_offsets({});
     });
     return kNeverMs;
 }
@@ -151,13 +153,31 @@ void FailedJobs::on_topic(const TopicInfo& topic) {
     }
 }
 
-// An operator has skipped these jobs, or another node has finished them.
+// A record below the group's former commit shows a move back that no review has seen.
+void FailedJobs::on_read(const RecordTicket& ticket) {
+    auto next = held_.lower_bound({ticket.partition, ticket.offset, 0});
+    while (next != held_.end() && std::get<PartitionIndex>(next->first) == ticket.partition &&
+           ticket.offset < next->second.committed) {
+        attempts_.erase(next->first);
+        next = held_.erase(next);
+    }
+}
+
+// An operator has skipped the job, moved the group back or deleted it; or another node has finished the job.
 void FailedJobs::on_offsets(const std::vector<CommittedOffset>& offsets) {
+    std::map<PartitionIndex, Offset> committed;
     for (const CommittedOffset& each : offsets) {
-        if (each.topic != options_.topic) continue;
-        const Place first{each.partition, {}, 0}, end{each.partition, each.offset, 0};
-        held_.erase(held_.lower_bound(first), held_.lower_bound(end));
-        attempts_.erase(attempts_.lower_bound(first), attempts_.lower_bound(end));
+        if (each.topic == options_.topic) committed[each.partition] = each.offset;
+    }
+    for (auto next = held_.begin(); next != held_.end();) {
+        auto& [place, held] = *next;
+        const auto found = committed.find(std::get<PartitionIndex>(place));
+        const bool stays =
+            found != committed.end() && found->second >= held.committed && found->second <= std::get<Offset>(place);
+        if (stays) held.committed = found->second;
+        const bool is_over = !stays && !queue_.jobs().contains(held.id);
+        if (is_over) attempts_.erase(place);
+        next = is_over ? held_.erase(next) : std::next(next);
     }
 }
 

@@ -34,6 +34,7 @@ class FailedJobs {
 
     // `cause` must be a literal.
     void count_attempt(const JobQueue::Job& job, std::string_view cause);
+    void on_read(const RecordTicket& ticket);
     bool may_try(const JobQueue::Job& job) const;
     void forget(const JobQueue::Job& job);
     // Requires a job that is taken, and that may not be tried.
@@ -58,6 +59,7 @@ class FailedJobs {
     struct Held {
         JobId id = 0;  // the queue lacks it while the entry lacks the partition
         Stall stall;
+        Offset committed{};  // the group's, at the last review
     };
 
     static Place place_of(const JobQueue::Job& job);

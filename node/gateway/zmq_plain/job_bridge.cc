@@ -166,6 +166,7 @@ bool JobBridge::start_jobs() {
         }
         const ConsumedRecord* consumed = queue_.bytes() < kMaxHeldBytes ? group_.next(now_ms_) : nullptr;
         if (consumed == nullptr) return false;
+        failures_.on_read(consumed->ticket);
         queue_.add(*consumed);
     }
     return true;

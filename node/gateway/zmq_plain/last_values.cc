@@ -1,6 +1,9 @@
 #include "node/gateway/zmq_plain/last_values.h"
 
+#include <array>
 #include <utility>
+
+#include "node/gateway/zmq_plain/message_format.h"
 
 namespace sedge::gateway {
 
@@ -32,13 +35,22 @@ bool LastValues::replaces(ByteView key, const KeySighting& one, const KeySightin
     return is_later_sighting(key, counts, own_mesh_, one, other);
 }
 
+OutgoingMessage LastValues::message_for(const RecordView& record) const {
+    const auto deleted = record.key && !record.value ? values_.find(as_text(*record.key)) : values_.end();
+    if (deleted == values_.end()) return message_of({}, record);
+    const Value& last = deleted->second;
+    if (!last.message || last.delimiter_bytes == 0) return message_of({}, record);
+    return OutgoingMessage(std::array{last.message->frame(0).first(deleted->first.size() + last.delimiter_bytes)});
+}
+
 bool LastValues::add(std::uint64_t now_ms, const ConsumedRecord& consumed, const std::optional<RecordOrigin>& origin,
                      const OutgoingMessage& message) {
     const RecordView& record = consumed.record;
     if (!record.key) return true;
     const std::string_view key = as_text(*record.key);
     Value value{sighting_of(consumed.ticket.partition, record, origin),
-                record.value ? std::optional(message) : std::nullopt};
+                record.value ? std::optional(message) : std::nullopt,
+                message.frames() == 1 ? key_delimiter_of(record).size() : 0};
     if (const auto known = values_.find(key); known != values_.end()) {
         if (!replaces(*record.key, value.sighting, known->second.sighting)) return false;
         bytes_ -= bytes_of(key, known->second);

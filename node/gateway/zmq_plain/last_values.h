@@ -29,6 +29,8 @@ class LastValues {
     // The topic has been read to its end once.
     void on_live() { is_live_ = true; }
     bool is_live() const { return is_live_; }
+    // A deletion gets the shape of the message that it deletes, so that the same subscriptions match.
+    OutgoingMessage message_for(const RecordView& record) const;
     // Takes each partition's records in their order. False if a record in another partition has replaced this one.
     bool add(std::uint64_t now_ms, const ConsumedRecord& consumed, const std::optional<RecordOrigin>& origin,
              const OutgoingMessage& message);
@@ -41,6 +43,7 @@ class LastValues {
     struct Value {
         KeySighting sighting;
         std::optional<OutgoingMessage> message;  // none: a tombstone hides the key's former partitions
+        std::size_t delimiter_bytes = 0;
     };
     using Values = std::map<std::string, Value, std::less<>>;
 

@@ -49,6 +49,10 @@ Status MessageReader::read(std::span<const ByteView> frames, RecordView& record)
     return {};
 }
 
+std::string_view key_delimiter_of(const RecordView& record) {
+    return as_text(find_zmq_header(record, kKeyDelimiterHeader).value_or(ByteView()));
+}
+
 Envelope envelope_of(std::span<const ByteView> frames) {
     Envelope envelope;
     if (std::ranges::none_of(frames, &ByteView::empty)) return envelope;

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <span>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -28,6 +29,9 @@ class MessageReader {
     const std::string key_delimiter_;
     std::string value_frame_text_;
 };
+
+// Empty unless the record has come as one frame with its key.
+std::string_view key_delimiter_of(const RecordView& record);
 
 // The frames with which a request finds its way back, up to and including the first empty one.
 using Envelope = std::vector<Buffer>;

@@ -43,7 +43,8 @@ std::uint64_t PubBridge::publish_available(std::uint64_t now_ms) {
         const ConsumedRecord* consumed = consumer_.next();
         if (consumed == nullptr) return kNeverMs;
         if (!queues_.empty() || last_values_) {
-            const OutgoingMessage message = message_of({}, consumed->record);
+            const OutgoingMessage message =
+                last_values_ ? last_values_->message_for(consumed->record) : message_of({}, consumed->record);
             bytes += message.size_bytes();
             if (!last_values_ ||
                 (last_values_->add(now_ms, *consumed, consumer_.origin(), message) && last_values_->is_live()))

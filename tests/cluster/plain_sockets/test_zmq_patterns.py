@@ -147,3 +147,46 @@ def test_a_late_subscriber_gets_last_values_and_then_changes(new_node, keys, soc
     assert panel.recv_multipart() == [b"pump/0007", b"off"]
     panel.subscribe(b"valve")
     assert panel.recv_multipart() == [b"valve", b"on"]
+
+
+def test_a_probe_is_no_request(new_node, sockets):
+    front, back = serve(new_node(), {"socket": "rep in"}, {"socket": "rep"})
+    sender, worker = (sockets.open(zmq.REQ, each, probe_router=1) for each in (front, back))
+    for value in (b"1", b"2"):
+        sender.send(value)
+        assert sender.recv() == b"OK"
+    worker.send(b"next")
+    assert worker.recv() == b"1"
+
+
+def test_a_sender_with_heartbeats_stays_connected_while_it_is_held_back(new_node, sockets):
+    node, endpoint = new_node(), free_endpoint()
+    configure(node, {"socket": "pull", "connect": endpoint}).start()
+    sender = sockets.open(zmq.PUSH, bind=endpoint, heartbeat_ivl=20, heartbeat_timeout=3_000, sndhwm=0)
+    wait_until(lambda: health(node, "zmq_stuck"), "the missing topic is reported, long after the first heartbeat")
+    with sender.get_monitor_socket(zmq.EVENT_DISCONNECTED) as disconnects:
+        for _ in range(2_000):
+            sender.send(bytes(100))
+        assert not disconnects.poll(5_000)
+        sender.disable_monitor()
+    Sedge(node).run("topic", "create", "t")
+    assert len(Sedge(node).lines("consume", "t", "-n", 2_000)) == 2_000
+
+
+def test_a_deletion_has_the_shape_of_its_last_value(new_node, sockets):
+    node = new_node()
+    front, back = serve(node, {"socket": "pull", "key_delimiter": " "}, {"socket": "pub", "last_values": True})
+    sockets.open(zmq.PUSH, front).send(b"pump on")
+    panel = sockets.open(zmq.SUB, back, subscribe=b"pump ")
+    assert panel.recv_multipart() == [b"pump on"]
+    produce(node, "pump=")
+    assert panel.recv_multipart() == [b"pump "]
+
+
+def test_health_names_peers_that_are_refused_or_cut_off(new_node, sockets):
+    node = new_node()
+    front, back = serve(node, {"socket": "pull"}, {"socket": "pub"})
+    sockets.open(zmq.PUB, front)
+    sockets.open(zmq.SUB, back, subscribe=bytes(600), reconnect_ivl=-1)
+    assert "PUSH socket" in wait_until(lambda: health(node, "zmq_no_peer"), "the wrong type is noted")[0]
+    assert "subscriptions" in wait_until(lambda: health(node, "zmq_dropping"), "the limit is named")[0]
