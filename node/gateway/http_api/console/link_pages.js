@@ -4,7 +4,7 @@ import { get } from "./api.js";
 import { html, update } from "./dom.js";
 import * as format from "./format.js";
 import { plot, sparkline } from "./plot.js";
-import { badge, factList, link, table } from "./widgets.js";
+import { advice, badge, factList, link, table } from "./widgets.js";
 
 /** @typedef {import("./history.js").History} History */
 
@@ -18,9 +18,6 @@ const byteRate = (value) => (value == null ? format.bytes(value) : `${format.byt
 
 /** @param {object} shown */
 const catchUp = (shown) => format.duration(shown.state === "catching_up" ? shown.catch_up_ms : null);
-
-/** The parts between backticks are commands. @param {string} message */
-const advice = (message) => format.visible(message).split("`").map((part, index) => (index % 2 ? html("code", {}, part) : part));
 
 /** @param {string} title @param {{reason: string, message: string, since_ms: ?number}} stall */
 function stallCard(title, stall) {

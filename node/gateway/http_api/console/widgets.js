@@ -25,6 +25,9 @@ export function table(label, columns, rows, whenEmpty = "") {
 /** @param {"good" | "warn" | "bad" | "plain"} tone @param {string} text */
 export const badge = (tone, text) => html("span", { class: `badge ${tone}` }, text);
 
+/** The parts between backticks are commands. @param {string} message */
+export const advice = (message) => visible(message).split("`").map((part, index) => (index % 2 ? html("code", {}, part) : part));
+
 /** @param {[string, any][]} facts */
 export const factList = (facts) =>
   html("dl", { class: "card facts" }, facts.map(([term, value]) => html("div", {}, html("dt", {}, term), html("dd", {}, value))));

@@ -3,7 +3,7 @@
 import { get } from "./api.js";
 import { html, update } from "./dom.js";
 import * as format from "./format.js";
-import { badge, factList, link, notice, table } from "./widgets.js";
+import { advice, badge, factList, link, notice, table } from "./widgets.js";
 
 const TONES = { running: "good", stuck: "bad", failed: "bad" };
 
@@ -21,7 +21,7 @@ const total = (field) => (entry) => format.count(entry.sockets.reduce((sum, each
 
 /** @param {object} entry */
 const causes = (entry) =>
-  entry.sockets.filter((each) => each.cause).map((each) => notice(format.visible(`${entry.name} at ${each.node}: ${each.cause}`)));
+  entry.sockets.filter((each) => each.cause).map((each) => notice(advice(`${entry.name} at ${each.node}: ${each.cause}`)));
 
 const ENTRY_COLUMNS = [
   { title: "Entry", cell: (each) => link("zmq", each.name) },
@@ -49,8 +49,8 @@ export function entriesPage() {
   async function refresh() {
     const { entries } = await get(["zmq"]);
     update(element,
-      table("Entries", ENTRY_COLUMNS, entries, ["There are no sockets. ", html("code", {}, "sedge zmq add"), " opens one."]),
-      entries.flatMap(causes));
+      entries.flatMap(causes),
+      table("Entries", ENTRY_COLUMNS, entries, ["There are no sockets. ", html("code", {}, "sedge zmq add"), " opens one."]));
   }
   return { title: "ZeroMQ sockets", element, refresh };
 }
@@ -69,6 +69,7 @@ export function entryPage(name) {
         ["Stored in", entry.from === "file" ? "the node's file" : "the mesh"],
         ["Settings", format.visible(entry.config.join(", ")) || "the defaults"],
       ]),
+      html("h2", {}, "Sockets"),
       table("Sockets", SOCKET_COLUMNS, entry.sockets));
   }
   return { title: `Entry ${name}`, element, refresh };
