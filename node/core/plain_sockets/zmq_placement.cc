@@ -16,6 +16,17 @@ constexpr std::uint64_t kRefutationMs = 1'000;
 // Allows for clocks that run at different rates.
 constexpr std::uint64_t kLeaseWaitMs = ZmqPlacement::kLeaseMs + ZmqPlacement::kLeaseMs / 20;
 
+// Otherwise the next runner would read messages that it cannot store.
+bool has_majority_of_others(const Cluster& cluster) {
+    std::set<AcceptorId> living;
+    for (const NodeId each : cluster.living_peers()) living.insert(cluster.member(each)->facts.acceptor);
+    return cluster.registers().voters().is_quorum(living);
+}
+
+bool is_retiring_node(const Cluster& cluster, const std::string& name) {
+    return cluster.membership().retirements().find(name) != nullptr;
+}
+
 }  // namespace
 
 ZmqPlacement::ZmqPlacement(const CoreContext& context, Cluster& cluster, RegisterLookups& lookups,
@@ -46,7 +57,10 @@ void ZmqPlacement::review(Now now) {
     std::vector<AssignedEntry> assigned;
     for (const StoredEntry& entry : stored_.entries) {
         if (!entry.definition.connects) {
-            if (may_bind && entry.may_run_at(self_)) assigned.push_back({entry.definition, entry.term});
+            // It may have been removed because it admits anybody.
+            const bool must_wait =
+                !is_confirmed_ && std::ranges::count(entry.definition.config, "curve", &ZmqSetting::key) != 0;
+            if (may_bind && !must_wait && entry.may_run_at(self_)) assigned.push_back({entry.definition, entry.term});
             continue;
         }
         if (!is_confirmed_) continue;
@@ -79,10 +93,12 @@ bool ZmqPlacement::review_own(Now now, const StoredEntry& entry) {
         tenure.last_peer_ms = now.monotonic_ms;
         tries_ms_.erase(entry.definition.name);
     }
-    const std::string successor = cluster_.has_majority(now) ? successor_of(entry) : "";
+    const bool can_move = is_draining_ ? has_majority_of_others(cluster_) : cluster_.has_majority(now);
+    const std::string successor = can_move ? successor_of(entry) : "";
+    const bool makes_way = is_retiring_node(cluster_, self_) && !is_retiring_node(cluster_, successor);
     if (!tenure.is_ending)
-        tenure.is_ending =
-            is_draining_ || !entry.may_run_at(self_) || (!successor.empty() && has_tried_enough(now, entry, tenure));
+        tenure.is_ending = is_draining_ || !entry.may_run_at(self_) ||
+                           (!successor.empty() && (makes_way || has_tried_enough(now, entry, tenure)));
     if (!tenure.is_ending) {
         if (has_started && status != nullptr && status->peers > 0 && (entry.home != self_ || entry.must_wait))
             want({entry.definition, entry.term, self_, self_, false});

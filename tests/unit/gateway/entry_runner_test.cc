@@ -126,6 +126,14 @@ TEST_CASE("a node opens no entry that was removed while it was down", "[entries]
     CHECK(runners.openings == 0);
 }
 
+TEST_CASE("a node whose stop ends the majority passes no entry on", "[entries]") {
+    Runners runners;
+    runners.world.mesh.kill(2, false);
+    REQUIRE(runners.pass(8'000) == std::set<std::size_t>{0});
+    runners.world.mesh.broker(0).plain_sockets().begin_drain(runners.world.mesh.now);
+    CHECK(runners.pass(1'000).empty());
+}
+
 TEST_CASE("a node that stops passes its entry on without the wait for its lease", "[entries]") {
     Runners runners;
     REQUIRE(runners.pass(500) == std::set<std::size_t>{0});
