@@ -431,8 +431,11 @@ void Node::housekeeping(Now now) {
         auto metrics = broker_->metrics();
         const auto more = shell_metrics(clients, peers, loop_->statistics(), journal_->statistics());
         metrics.insert(metrics.end(), more.begin(), more.end());
-        add_security_metrics(
-            {{"client", clients.incoming}, {"peer", peers.incoming}, {"stream", stream_->port_statistics()}}, metrics);
+        add_security_metrics({{"client", clients.incoming},
+                              {"peer", peers.incoming},
+                              {"stream", stream_->port_statistics()},
+                              {"zmq", {{}, plain_->handshakes()}}},
+                             metrics);
         plain_->add_metrics(metrics);
         quotas_.add_metrics(metrics);
         add_listener_metrics(now, metrics);

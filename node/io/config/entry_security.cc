@@ -49,6 +49,8 @@ Result<CurveKey> server_key_of(const gateway::ZmqEntry& entry) {
 Result<EntrySecurity> entry_security(const gateway::ZmqEntry& entry, const SocketSecurity& node) {
     EntrySecurity security;
     if (!entry.curve.value_or(node.keys.has_value())) return security;
+    // It has come with a mesh that is being secured.
+    if (node.allows_plain && !entry.binds && !entry.curve && !entry.stored_name.empty()) return security;
     if (entry.binds && entry.secret_key.empty()) {
         if (!node.keys) {
             return invalid_config(std::string("CURVE needs a key: start the node with --mesh-secret") +
@@ -76,6 +78,8 @@ std::string exposure_note(const gateway::ZmqEntry& entry, const EntrySecurity& s
     const std::string access = entry.is_input() ? "write to the topic" : "read the topic";
     if (node.keys) {
         if (security.is_encrypted()) return {};
+        if (!entry.curve)
+            return "the entry connects in plain text, and needs server_key or curve=false once --allow-plain is gone";
         return "the entry has curve = false, so its records travel as plain text, and any peer can " + access;
     }
     if (!entry.binds || is_local) return {};

@@ -26,7 +26,7 @@ class BindingSource final : public PeerSource {
     void stop() override { gate_.stop_listening(); }
     std::vector<ConnectionNumber> take_revoked() override { return connections_.revoke_invalid(); }
     Identity identity_of(ConnectionNumber connection) override { return connections_.find(connection)->identity; }
-    std::uint64_t failed_handshakes() const override { return connections_.statistics().handshakes_failed; }
+    ConnectionTable::Statistics handshakes() const override { return connections_.statistics(); }
 
   private:
     Gate& gate_;

@@ -27,7 +27,10 @@ class ConnectingSource final : public PeerSource {
     std::uint64_t poll(std::uint64_t now_ms) override;
     void stop() override;
     Trouble trouble() const override { return trouble_; }
-    std::uint64_t failed_handshakes() const override { return failed_handshakes_; }
+    ConnectionTable::Statistics handshakes() const override {
+        return {.handshakes_failed = failed_handshakes_,
+                .established = {state_ == State::established && !curve_ ? 1U : 0U}};
+    }
 
   private:
     enum class State : std::uint8_t { waiting, connecting, handed_over, handshaking, established, stopped };

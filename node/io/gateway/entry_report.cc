@@ -134,7 +134,7 @@ void EntryReport::add_health(std::vector<HealthProblem>& problems, std::vector<H
                                 " time(s), last because: " + drop_cause_});
     }
     if (!has_lasted(without_peer_since_ms_) || refused_since_ms_) return;
-    if (!entry_.binds) {
+    if (!entry_.binds && !socket_.trouble.cause.empty()) {
         notes.push_back({HealthKind("zmq_no_peer"), subject(), socket_.trouble.cause + "; the node keeps trying"});
     } else if (!socket_.trouble.cause.empty()) {
         notes.push_back({HealthKind("zmq_no_peer"), subject(), socket_.trouble.cause});

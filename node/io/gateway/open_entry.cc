@@ -65,7 +65,7 @@ ZmqEntryInfo OpenEntry::describe(std::uint64_t now_ms, const std::string& node) 
                         "the voters do not confirm that this node still runs the entry, so it moves no message"};
     } else if (is_stopping() && bridge.stall) {
         bridge.stall->cause +=
-            ". The entry was removed or replaced, and closes once it has stored its messages; a restart of the node "
+            ". The socket is stopping, and closes once it has stored its messages; a restart of the node "
             "drops them";
     }
     report_.update(now_ms, std::move(bridge), socket_.statistics());

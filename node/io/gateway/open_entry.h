@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "node/core/plain_sockets/zmq_board.h"
 #include "node/io/gateway/entry_report.h"
 
 namespace sedge::node {
@@ -21,6 +22,11 @@ class OpenEntry {
 
     const gateway::ZmqEntry& config() const { return config_; }
     std::uint64_t term() const { return term_; }
+    // A forced quorum or an old disk can give two definitions one term.
+    bool runs(const AssignedEntry& assigned) const {
+        return assigned.term == term_ && assigned.definition == definition_;
+    }
+    ConnectionTable::Statistics handshakes() const { return socket_.handshakes(); }
     gateway::RequestChannel& channel() { return channel_; }
     EntryReport& report() { return report_; }
 

@@ -6,7 +6,7 @@
 #include <vector>
 #include <zmq.hpp>
 
-#include "node/io/zmq/admission.h"
+#include "node/io/zmq/connection_table.h"
 #include "node/io/zmq/gate/gate.h"
 
 namespace sedge::node {
@@ -36,7 +36,7 @@ class PeerSource {
     // Empty if the peer has not logged in.
     virtual Identity identity_of(ConnectionNumber /*connection*/) { return {}; }
     virtual Trouble trouble() const { return {}; }
-    virtual std::uint64_t failed_handshakes() const = 0;
+    virtual ConnectionTable::Statistics handshakes() const = 0;
 };
 
 }  // namespace sedge::node

@@ -186,7 +186,7 @@ void PlainSocket::reauthenticate() {
 }
 
 PlainSocket::Statistics PlainSocket::statistics() const {
-    return {established_.size(), source_->failed_handshakes(), gate_.statistics(), source_->trouble(), discarded_};
+    return {established_.size(), handshakes().handshakes_failed, gate_.statistics(), source_->trouble(), discarded_};
 }
 
 // --- Input ---

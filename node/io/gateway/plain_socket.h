@@ -51,6 +51,7 @@ class PlainSocket final : public gateway::PeerSocket {
     // Disconnects the peers that Admission::authenticate no longer accepts.
     void reauthenticate();
     Statistics statistics() const;
+    ConnectionTable::Statistics handshakes() const { return source_->handshakes(); }
 
     const std::vector<gateway::PeerId>& peers() const override { return established_; }
     std::optional<gateway::ReceivedMessage> receive() override;

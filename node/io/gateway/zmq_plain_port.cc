@@ -99,7 +99,7 @@ void ZmqPlainPort::follow_board() {
     board_version_ = board_->version();
     const std::vector<AssignedEntry>& assigned = board_->assigned();
     for (const auto& [id, entry] : entries_) {
-        if (entry->term() != 0 && std::ranges::count(assigned, entry->term(), &AssignedEntry::term) == 0)
+        if (entry->term() != 0 && std::ranges::none_of(assigned, std::bind_front(&OpenEntry::runs, entry.get())))
             entry->stop(now_.monotonic_ms);
     }
     failed_.clear();
@@ -279,6 +279,17 @@ void ZmqPlainPort::publish() {
 
 void ZmqPlainPort::add_metrics(std::vector<Metric>& metrics) const {
     for (const auto& [id, entry] : entries_) entry->report().add_metrics(metrics);
+}
+
+ConnectionTable::Statistics ZmqPlainPort::handshakes() const {
+    ConnectionTable::Statistics all;
+    for (const auto& [id, entry] : entries_) {
+        if (entry->config().curve == false) continue;
+        const ConnectionTable::Statistics own = entry->handshakes();
+        std::ranges::transform(all.refused, own.refused, all.refused.begin(), std::plus());
+        std::ranges::transform(all.established, own.established, all.established.begin(), std::plus());
+    }
+    return all;
 }
 
 void ZmqPlainPort::add_limit_uses(std::vector<LimitUse>& uses) const {

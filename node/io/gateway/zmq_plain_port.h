@@ -39,6 +39,8 @@ class ZmqPlainPort final : public ClientPort {
     // About once a second: logs, and gives the broker the entries' problems and notes.
     void report(Now now);
     void add_metrics(std::vector<Metric>& metrics) const;
+    // Of the open entries, but for those that stay plain on a secured node.
+    ConnectionTable::Statistics handshakes() const;
     void add_limit_uses(std::vector<LimitUse>& uses) const;
     // After the event loop has ended: logs what the last report() has not, and the records that the stop has lost.
     void report_stop();

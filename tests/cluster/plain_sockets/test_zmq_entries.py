@@ -163,3 +163,17 @@ def test_a_user_writes_only_its_keys(new_node, keys, sockets):
     assert ask(boiler, b"pump", b"d") == [b"OK"]
     assert sedge.lines("consume", "t", "-e") == ["a", "d"]
     assert b"admin" in Sedge(node, keys=user).run("zmq", "remove", "in", ok=False).stderr
+
+
+def test_entries_go_on_while_a_node_is_being_secured_and_their_plain_peers_are_counted(node, keys, sockets):
+    address = free_endpoint()
+    worker = sockets.open(zmq.REP, bind=address)
+    add_entry(node, "out", "req", connect=address)
+    front = add_entry(node, "in", "rep in")
+    assert node.stop() == 0
+    node.keys = keys
+    node.options.append("--allow-plain")
+    node.start()
+    assert ask(sockets.open(zmq.REQ, front), b"1") == [b"OK"]
+    assert worker.recv() == b"1"
+    wait_until(lambda: node.metric('sedge_connections_established{port="zmq",protection="plain"}') == 2, "both count")
