@@ -30,9 +30,18 @@ bool LastValues::replaces(ByteView key, const KeySighting& one, const KeySightin
     if (one.partition == other.partition) return true;
     const PartitionHistory& counts = layout_.partition_counts;
     const bool is_past_known = !layout_.has_grown || counts.size() > 1;
-    const bool is_stray = is_stray_key(key, counts, one.partition);
-    if (is_live_ && is_past_known && is_stray != is_stray_key(key, counts, other.partition)) return is_stray;
+    if (is_live_ && is_past_known && is_stray_key(key, counts, one.partition)) return true;
     return is_later_sighting(key, counts, own_mesh_, one, other);
+}
+
+bool LastValues::depends_on_layout(const ConsumedRecord& consumed, const std::optional<RecordOrigin>& origin) const {
+    const std::optional<ByteView>& key = consumed.record.key;
+    if (!is_live_ || !key || layout_.partitions == 1) return false;
+    const auto known = values_.find(as_text(*key));
+    if (known == values_.end() || known->second.sighting.partition == consumed.ticket.partition) return false;
+    const KeySighting& last = known->second.sighting;
+    return is_stray_key(*key, layout_.partition_counts, last.partition) ||
+           !replaces(*key, sighting_of(consumed.ticket.partition, consumed.record, origin), last);
 }
 
 OutgoingMessage LastValues::message_for(const RecordView& record) const {

@@ -31,6 +31,8 @@ class LastValues {
     bool is_live() const { return is_live_; }
     // A deletion gets the shape of the message that it deletes, so that the same subscriptions match.
     OutgoingMessage message_for(const RecordView& record) const;
+    // Whether a growth that the layout does not show yet could change the result of add().
+    bool depends_on_layout(const ConsumedRecord& consumed, const std::optional<RecordOrigin>& origin) const;
     // Takes each partition's records in their order. False if a record in another partition has replaced this one.
     bool add(std::uint64_t now_ms, const ConsumedRecord& consumed, const std::optional<RecordOrigin>& origin,
              const OutgoingMessage& message);

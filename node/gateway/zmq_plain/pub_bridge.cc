@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "schema/keys/last_value_table.h"
+
 namespace sedge::gateway {
 namespace {
 
@@ -37,22 +39,41 @@ std::uint64_t PubBridge::poll(std::uint64_t now_ms, std::uint64_t /*wall_ms*/) {
 
 std::uint64_t PubBridge::publish_available(std::uint64_t now_ms) {
     measure_queues();
+    if (held_) {
+        if (consumer_.is_refreshing_topic()) return kNeverMs;
+        if (consumer_.awaits_acknowledgement(held_->ticket))
+            take(now_ms, {held_->ticket, view_of(held_->stored)}, origin_of(held_->stored));
+        held_.reset();
+    }
     const std::size_t max_records = std::max<std::size_t>(1, kMaxRecordsPerPoll / (queues_.size() + 1));
     for (std::size_t records = 0, bytes = 0; records < max_records && bytes < kMaxBytesPerPoll; ++records) {
         if (should_wait(now_ms)) return now_ms + 1;  // a queue does not report that it has shrunk
         const ConsumedRecord* consumed = consumer_.next();
         if (consumed == nullptr) return kNeverMs;
-        if (!queues_.empty() || last_values_) {
-            const OutgoingMessage message =
-                last_values_ ? last_values_->message_for(consumed->record) : message_of({}, consumed->record);
-            bytes += message.size_bytes();
-            if (!last_values_ ||
-                (last_values_->add(now_ms, *consumed, consumer_.origin(), message) && last_values_->is_live()))
-                publish(message, consumed->record);
+        const std::optional<RecordOrigin> origin = last_values_ ? consumer_.origin() : std::nullopt;
+        if (last_values_ && last_values_->depends_on_layout(*consumed, origin)) {
+            const RecordTicket& ticket = consumed->ticket;
+            held_ = HeldRecord{ticket, key_record_of(ticket.partition, ticket.offset, consumed->record, origin)};
+            consumer_.refresh_topic();
+            return kNeverMs;
         }
-        consumer_.acknowledge(consumed->ticket);
+        bytes += take(now_ms, *consumed, origin);
     }
     return now_ms;
+}
+
+std::size_t PubBridge::take(std::uint64_t now_ms, const ConsumedRecord& consumed,
+                            const std::optional<RecordOrigin>& origin) {
+    std::size_t bytes = 0;
+    if (!queues_.empty() || last_values_) {
+        const OutgoingMessage message =
+            last_values_ ? last_values_->message_for(consumed.record) : message_of({}, consumed.record);
+        bytes = message.size_bytes();
+        if (!last_values_ || (last_values_->add(now_ms, consumed, origin, message) && last_values_->is_live()))
+            publish(message, consumed.record);
+    }
+    consumer_.acknowledge(consumed.ticket);
+    return bytes;
 }
 
 void PubBridge::measure_queues() {

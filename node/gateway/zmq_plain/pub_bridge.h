@@ -12,6 +12,7 @@
 #include "node/gateway/session/consumer_session.h"
 #include "node/gateway/zmq_plain/bridge.h"
 #include "node/gateway/zmq_plain/subscriptions.h"
+#include "schema/last_values.h"
 
 namespace sedge::gateway {
 
@@ -34,8 +35,15 @@ class PubBridge final : public Bridge {
         PeerId peer;
         std::size_t bytes;
     };
+    // It waits for a new lookup of the topic.
+    struct HeldRecord {
+        RecordTicket ticket;
+        KeyRecord stored;
+    };
 
     std::uint64_t publish_available(std::uint64_t now_ms);
+    // Returns the bytes of the record's message.
+    std::size_t take(std::uint64_t now_ms, const ConsumedRecord& consumed, const std::optional<RecordOrigin>& origin);
     void measure_queues();
     bool has_capacity(const Queue& queue) const;
     bool should_wait(std::uint64_t now_ms);
@@ -46,6 +54,7 @@ class PubBridge final : public Bridge {
     std::optional<LastValues> last_values_;
     Subscriptions subscriptions_;  // only with those
     ConsumerSession consumer_;
+    std::optional<HeldRecord> held_;
     std::vector<Queue> queues_;
     std::size_t queued_bytes_ = 0;
     std::optional<std::uint64_t> pacing_since_ms_;

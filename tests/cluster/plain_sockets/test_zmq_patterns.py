@@ -190,3 +190,20 @@ def test_health_names_peers_that_are_refused_or_cut_off(new_node, sockets):
     sockets.open(zmq.SUB, back, subscribe=bytes(600), reconnect_ivl=-1)
     assert "PUSH socket" in wait_until(lambda: health(node, "zmq_no_peer"), "the wrong type is noted")[0]
     assert "subscriptions" in wait_until(lambda: health(node, "zmq_dropping"), "the limit is named")[0]
+
+
+def test_last_values_follow_keys_through_growths_and_chosen_partitions(new_node, sockets):
+    node = new_node()
+    (endpoint,) = serve(node, {"socket": "pub", "last_values": True}, topic_options=["-p", "2"])
+    sedge, panel = Sedge(node), sockets.open(zmq.SUB, endpoint, subscribe=b"")
+
+    def change_all(value, *options):
+        messages = [[b"%02d" % key, b"%d" % value] for key in range(20)]
+        sedge.run("produce", "t", "-K", "=", *options, stdin=b"\n".join(map(b"=".join, messages)))
+        assert sorted(receive(panel, len(messages))) == messages
+
+    change_all(0, "-p", 0)
+    change_all(1)
+    for partitions in (3, 4, 5):
+        sedge.run("topic", "alter", "t", f"partitions={partitions}")
+        change_all(partitions)
