@@ -51,8 +51,8 @@ void FailedJobs::count_attempt(const JobQueue::Job& job, std::string_view cause)
 
 bool FailedJobs::may_try(const JobQueue::Job& job) const { return attempts_of(job).count <= options_.retries; }
 
-void FailedJobs::forget(const JobQueue::Job& job) {
-    attempts_.erase(place_of(job));
+void FailedJobs::on_finished(const JobQueue::Job& job, bool is_acknowledged) {
+    if (is_acknowledged || !attempts_of(job).is_buried) attempts_.erase(place_of(job));
     held_.erase(place_of(job));
 }
 
@@ -60,12 +60,17 @@ void FailedJobs::forget(const JobQueue::Job& job) {
 
 void FailedJobs::give_up(std::uint64_t now_ms, JobId id) {
     now_ms_ = now_ms;
+    if (attempts_of(queue_.jobs().at(id)).is_buried) return on_ended_(id);
     producer_ ? unburied_.push_back(id)
               : hold(id, "give the entry a dead_letter topic, or restart the node to try the job again");
 }
 
 void FailedJobs::on_outcome(JobId id, const Status& outcome) {
-    if (outcome.ok()) return on_ended_(id);
+    if (outcome.ok()) {
+        const auto attempts = attempts_.find(place_of(queue_.jobs().at(id)));
+        if (attempts != attempts_.end()) attempts->second.is_buried = true;
+        return on_ended_(id);
+    }
     hold(id, "the dead-letter topic rejects it: " + outcome.message);
     rejected_.push_back(id);
     retry_ms_ = std::min(retry_ms_, now_ms_ + kRejectedLetterPauseMs);

@@ -36,7 +36,8 @@ class FailedJobs {
     void count_attempt(const JobQueue::Job& job, std::string_view cause);
     void on_read(const RecordTicket& ticket);
     bool may_try(const JobQueue::Job& job) const;
-    void forget(const JobQueue::Job& job);
+    // A job that the group could not commit comes again. Its dead letter is then not stored twice.
+    void on_finished(const JobQueue::Job& job, bool is_acknowledged);
     // Requires a job that is taken, and that may not be tried.
     void give_up(std::uint64_t now_ms, JobId id);
 
@@ -52,6 +53,7 @@ class FailedJobs {
     struct Attempts {
         std::uint32_t count = 0;
         std::string_view last_cause;
+        bool is_buried = false;
     };
     // The timestamp tells apart the records of a topic that was created anew.
     using Place = std::tuple<PartitionIndex, Offset, std::uint64_t>;

@@ -82,8 +82,8 @@ void JobBridge::make_idle(PeerId peer, Worker& worker) {
 
 void JobBridge::finish(JobId id) {
     const JobQueue::Job& job = queue_.jobs().at(id);
+    failures_.on_finished(job, is_current(job));
     group_.acknowledge(job.ticket);
-    failures_.forget(job);
     queue_.finish(id);
 }
 

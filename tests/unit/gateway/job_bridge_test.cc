@@ -248,6 +248,24 @@ TEST_CASE("an entry without workers notes its start in a recreated topic", "[job
     CHECK(Asker(world, world.add(SocketKind::rep, 0, "g", true).socket).await() == "new");
 }
 
+TEST_CASE("a dead letter that is stored after the last worker has gone is not stored again", "[jobs]") {
+    BridgedMesh world(1);
+    world.create_topic(1);
+    for (const char* job : {"bad", "good"}) world.produce("k", job);
+    ZmqEntry entry = entry_for_workers();
+    entry.retries = 0;
+    entry.dead_letter = "failed";
+    FakeSocket& socket = world.add(entry).socket;
+    Asker first(world, socket);
+    REQUIRE(first.await() == "bad");
+    first.end();
+    world.pass(5'000);
+    world.ask(CreateTopicRequest{"failed", 1, 1, {}});
+    world.pass(5'000);
+    CHECK(Asker(world, socket).await() == "good");
+    CHECK(world.records_of("failed").size() == 1);
+}
+
 enum class JobBug : std::uint8_t { none, disconnect_finishes_job, letter_is_not_awaited };
 
 // Returns whether every job is finished or a dead letter.
