@@ -15,9 +15,6 @@ std::uint64_t PushBridge::poll(std::uint64_t now_ms, std::uint64_t /*wall_ms*/) 
     const bool has_more = subscriptions_ && subscriptions_->receive(socket_);
     const bool is_crowded = subscriptions_ && receivers().size() > 1;
     crowded_since_ms_ = is_crowded ? std::optional(crowded_since_ms_.value_or(now_ms)) : std::nullopt;
-    if (is_crowded) {
-        for (const PeerId peer : receivers()) windows_.try_emplace(peer);  // one of them may take over
-    }
     for (const Delivery& delivery : socket_.take_deliveries()) on_delivery(delivery, now_ms);
     const std::uint64_t idle_ms = grace_.update(now_ms, !receivers().empty(), group_);
     const std::uint64_t send_ms = send_available(now_ms) || has_more ? now_ms : kNeverMs;
@@ -51,6 +48,7 @@ void PushBridge::on_delivery(const Delivery& delivery, std::uint64_t now_ms) {
 // Reassigns one window at a time. Its peer stays connected, because a disconnect would discard the committed records
 // in its kernel's buffer. Returns when to call it again.
 std::uint64_t PushBridge::reassign_stalled(std::uint64_t now_ms) {
+    if (subscriptions_) return kNeverMs;
     Window* oldest = nullptr;
     for (auto& [peer, window] : windows_) {
         if (window.undelivered.empty() || window.is_reassigned) continue;

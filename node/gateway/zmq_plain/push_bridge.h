@@ -31,7 +31,7 @@ class PushBridge final : public Bridge {
 
     PushBridge(RequestChannel& channel, PeerSocket& socket, GroupMembership::Options group, StartAt start,
                StallTimeouts timeouts = {});
-    // For a PUB socket. Its oldest subscriber that has not stalled gets every record, and applies its subscriptions
+    // For a PUB socket. Its oldest subscriber gets every record, and applies its subscriptions
     // itself: they arrive one by one, so the node would skip the records of the later ones.
     void serve_one_subscriber() { subscriptions_.emplace(); }
 

@@ -78,8 +78,14 @@ Result<ZmqDefinition> check_definition(const ZmqDefinition& definition, const st
     if (const auto security = entry_security(*entry, config.security); !security.ok()) return security.status();
     std::vector<gateway::ZmqEntry> neighbours;
     for (const ZmqDefinition& each : others) {
-        if (auto other = entry_of(each); other.ok() && share_a_node(definition.nodes, each.nodes))
-            neighbours.push_back(std::move(other).value());
+        auto other = entry_of(each);
+        if (!other.ok()) continue;
+        const bool shares_offsets = entry->has_group() && other->has_group() && entry->topic == other->topic &&
+                                    group_of(*entry, node) == group_of(*other, node);
+        if (shares_offsets && !std::ranges::is_permutation(entry->keys, other->keys))
+            return invalid_config(other->origin +
+                                  " has the same group and other keys, so each would skip the other's records");
+        if (share_a_node(definition.nodes, each.nodes)) neighbours.push_back(std::move(other).value());
     }
     // An address that only this node cannot bind is a problem of this node.
     if (definition.connects && share_a_node(definition.nodes, {node}))

@@ -173,7 +173,8 @@ std::uint64_t PlainSocket::sweep() {
 void PlainSocket::find_silent_peers() {
     next_silence_check_ms_ = now_ms_ + kSilenceCheckMs;
     const bool can_move = !entry_.binds && !entry_.stored_name.empty();
-    if (entry_.has_workers() || can_move) gate_.find_silent(entry_.socket != gateway::SocketKind::pull);
+    const bool has_rival = entry_.socket == gateway::SocketKind::pub && entry_.has_group() && established_.size() > 1;
+    if (entry_.has_workers() || can_move || has_rival) gate_.find_silent(entry_.socket != gateway::SocketKind::pull);
 }
 
 void PlainSocket::reauthenticate() {

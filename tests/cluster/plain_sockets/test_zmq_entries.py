@@ -36,11 +36,12 @@ def test_an_entry_opens_at_once_outlasts_a_kill_and_frees_its_port(node, sockets
 
 
 def test_a_wrong_entry_is_refused_with_its_cause(node):
-    taken = add_entry(node, "first", "pull")
+    taken = add_entry(node, "first", "push", "-c", "keys=a")
     free = f"--bind {free_endpoint()}"
     for words, cause in {
         f"first --in --socket sub {free}": "--replace",
         f"e --in --socket sub --bind {taken}": "taken by the entry 'first'",
+        f"e --out --socket push {free} -c group=zmq.first": "other keys",
         f"a:1 --in --socket sub {free}": "name",
         f"e --in --socket pub {free}": "needs --out",
         f"e --socket pub {free}": "--in or --out",
