@@ -25,6 +25,12 @@ namespace {
 // Half of what a register holds. The rest is for runners with longer names.
 constexpr std::size_t kMaxZmqRegisterBytes = 32U << 10;
 
+std::optional<ZmqRegister> read_zmq_register(ByteView bytes) {
+    ZmqRegister value;
+    MsgpackReader reader(bytes);
+    return bytes.empty() || codec::read_value(reader, value) ? std::optional(std::move(value)) : std::nullopt;
+}
+
 }  // namespace
 
 bool StoredEntry::may_run_at(std::string_view node) const {
@@ -75,9 +81,10 @@ Buffer encode_zmq_register(const ZmqRegister& value) {
 }
 
 std::optional<ZmqRegister> decode_zmq_register(ByteView bytes) {
-    ZmqRegister value;
-    MsgpackReader reader(bytes);
-    return bytes.empty() || codec::read_value(reader, value) ? std::optional(std::move(value)) : std::nullopt;
+    auto value = read_zmq_register(bytes);
+    // The encoder escapes text that is not UTF-8. No node wrote such a value, and the next edit would alter it.
+    if (value && read_zmq_register(encode_zmq_register(*value)) != value) return std::nullopt;
+    return value;
 }
 
 }  // namespace sedge::node
