@@ -1,6 +1,5 @@
 """One permission with {user} keeps users apart at every listener, in a secured mesh whose nodes forward."""
 
-import contextlib
 import json
 from types import SimpleNamespace
 from urllib.parse import quote
@@ -10,7 +9,7 @@ import zmq
 
 import mqtt_wire as wire
 from harness import Client, Keys, Mesh, Nodes, RequestFailed, Sedge, wait_until
-from harness.plain import configure, free_endpoint, metric
+from harness.plain import configure, free_endpoint, health, metric
 from http_client import Api
 from kafka_support import Kafka, with_kafka
 from link_support import add_link_user, create_link, wait_for_link, wait_stored
@@ -215,15 +214,21 @@ def test_a_condition_needs_the_permission_to_read_the_former_partitions(site):
     sedge.run("kv", "delete", "locks", "k")
 
 
-def test_plain_sockets_refuse_a_user_with_only_some_keys(new_node, keys, sockets):
+def test_plain_sockets_take_only_own_keys_and_send_none(new_node, keys, sockets):
     into, out = free_endpoint(), free_endpoint()
     node = configure(new_node(keys=keys), {"socket": "pull", "bind": into}, {"socket": "pub", "bind": out}).start()
     pump = add_device(node, "pump")
     allow_own_keys(node, "t")
-    with contextlib.suppress(zmq.Again):  # it may have been refused already
-        sockets.open(zmq.PUSH, into, keys=pump, reconnect_ivl=-1).send_multipart([b"dev/pump/t", b"x"], zmq.NOBLOCK)
+    Sedge(node).run("topic", "create", "t", "-p", 1)
+    sender = sockets.open(zmq.PUSH, into, keys=pump)
+    for key in (b"dev/valve/t", b"dev/pump/t"):
+        sender.send_multipart([key, b"x"])
+    with Client(node) as client:
+        assert wait_until(lambda: client.fetch_all("t"), "the own key is stored") == [(0, b"dev/pump/t", b"x")]
+    wait_until(lambda: metric(node, "dropped_total", reason="forbidden") == 1, "the other key is counted")
+    wait_until(lambda: health(node, "zmq_dropping"), "health names the drop")
     sockets.open(zmq.SUB, out, keys=pump, reconnect_ivl=-1)
-    wait_until(lambda: metric(node, "handshakes_failed_total") == 2, "both are refused")
+    wait_until(lambda: metric(node, "handshakes_failed_total", "pub") == 1, "the subscriber is refused")
 
 
 def test_a_link_copies_only_the_keys_of_its_user(new_node, keys):
