@@ -1,5 +1,6 @@
 """What a scenario works with: three nodes, the input, Java processes, and faults."""
 
+import faulthandler
 import os
 import shutil
 import threading
@@ -19,6 +20,7 @@ from .topics import Feed, Tail
 
 PARTITIONS = 3
 POLL_S = 0.25
+CLEAN_UP_S = 60  # after so long, the threads are printed
 T = TypeVar("T")
 
 
@@ -54,7 +56,12 @@ class Site:
         return self
 
     def __exit__(self, *_: object) -> None:
-        self._clean_up.close()
+        self.say("cleaning up")
+        faulthandler.dump_traceback_later(CLEAN_UP_S)
+        try:
+            self._clean_up.close()
+        finally:
+            faulthandler.cancel_dump_traceback_later()
 
     def at_exit(self, end: Callable[[], object]) -> None:
         self._clean_up.callback(end)

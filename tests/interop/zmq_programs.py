@@ -15,6 +15,7 @@ from harness.plain import add_entry, free_endpoint, runner_of
 from link_support import create_link
 
 from . import OUTPUT
+from .jvm import PATIENCE_S
 
 
 def install():
@@ -103,10 +104,14 @@ class Notebook(Published):
 
     def __init__(self, site, sockets):
         manager = importlib.import_module("jupyter_client.manager")
+        self.kernel = manager.KernelManager()
         with (site.logs / "kernel.log").open("w") as log:
-            self.kernel, self.client = manager.start_new_kernel(stderr=log)
+            self.kernel.start_kernel(stderr=log)
         site.at_exit(lambda: self.kernel.shutdown_kernel(now=True))
+        self.client = self.kernel.client()
+        self.client.start_channels(hb=False)  # stop_channels() would wait for that thread without a limit
         site.at_exit(self.client.stop_channels)
+        self.client.wait_for_ready(PATIENCE_S)
         self.session = self.client.session.clone()
         assert self.session.auth is not None
         super().__init__(site, sockets, "results", f"tcp://127.0.0.1:{self.kernel.iopub_port}", site.mesh.nodes[0])
