@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 namespace sedge {
 
@@ -43,6 +44,10 @@ struct RequestStamp {
     // Of describe_topic and list_mqtt_rules: the response reflects every change that the mesh has made before. Of
     // list_users for one user: so does the error unknown_user.
     bool asks_voters = false;
+    // Of a batch that refers only to topics with durability=os. It is not forwarded.
+    bool skips_sync = false;
+    // Of a write that its gateway has gathered itself: how long it may still wait, in place of its topic's `linger`.
+    std::optional<std::uint16_t> linger_ms{};
 
     bool is_ordered() const { return connection != 0; }
     bool operator==(const RequestStamp&) const = default;

@@ -45,6 +45,7 @@ void Broker::start(Now now, JournalRoom room) {
 
 void Broker::begin_shutdown(Now now) {
     Parts& p = *parts_;
+    p.store_lingering(now);
     p.lifecycle.begin_shutdown();
     p.replicas.begin_shutdown(now);
     p.clock.mark_while_idle(now);
@@ -138,6 +139,7 @@ void Broker::take_effects(Now now, Effects& out) {
     Parts& p = *parts_;
     p.settle_membership(now);
     p.settle_registers(now);
+    if (p.produce.take_round_end(now)) p.store_lingering(now);
     p.fetch_many.resume(now);
     p.key_conditions.resume(now);
     p.key_lookups.resume(now);
@@ -181,6 +183,11 @@ void Broker::Parts::settle_membership(Now now) {
         p.fencing.on_members_changed(now);
     }
     p.gossiper.flush(now);
+}
+
+void Broker::Parts::store_lingering(Now now) {
+    produce.store_lingering(now);
+    group_log.store_lingering(now);
 }
 
 void Broker::Parts::settle_registers(Now now) {

@@ -77,6 +77,7 @@ struct Broker::Parts {
     // The first steps at the end of a loop iteration; in broker.cc.
     void settle_membership(Now now);
     void settle_registers(Now now);
+    void store_lingering(Now now);
 
     // --- Values that several parts share ---
     const BrokerOptions options;
@@ -248,7 +249,7 @@ struct Broker::Parts {
         &balancer,     &links,          &health,        &integrity,    &monitor,     &limits,        &fetch,
         &fetch_many,   &retention,      &purges,        &compactor,    &compactions, &reclaimer,     &mqtt_rules,
         &key_indexes,  &key_conditions, &key_lookups,   &key_settler,  &link_cycles, &voter_lookups, &get_key,
-        &tombstones,   &invitations,    &stray_keys,    &own_requests, &watches,     &plain_sockets};
+        &tombstones,   &invitations,    &stray_keys,    &own_requests, &watches,     &plain_sockets, &produce};
 };
 
 }  // namespace sedge::node

@@ -8,6 +8,7 @@
 
 #include "schema/limits.h"
 #include "schema/response.h"
+#include "schema/topics/linger.h"
 #include "schema/util/quantity.h"
 
 namespace sedge {
@@ -45,6 +46,7 @@ inline constexpr auto kTopicSettings = [] {
         {"stamp_writer", word, {}, {}, false, 3, "false"},
         {"linked_both_ways", word, {}, {}, false, 3, "false"},
         {"grown_from", word, {}, {}, true, 3, "none"},
+        {"linger", word, {}, {}, false, 4, "0s"},
     });
 }();
 
@@ -65,6 +67,12 @@ inline std::string_view listed_setting(const TopicInfo& topic, std::string_view 
 
 inline bool is_turned_on(const TopicInfo& topic, std::string_view setting) {
     return listed_setting(topic, setting) == "true";
+}
+
+inline SyncPolicy sync_policy_of(const TopicInfo& topic) {
+    const std::uint64_t linger_ms = parse_duration_ms(listed_setting(topic, "linger")).value_or(0);
+    return {static_cast<std::uint32_t>(std::min<std::uint64_t>(linger_ms, kMaxLingerMs)),
+            listed_setting(topic, "durability") == "os"};
 }
 
 // Of a topic that was described.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cassert>
+#include <iterator>
 #include <utility>
 
 #include "node/core/access/member_owner.h"
@@ -45,6 +46,13 @@ void hide_kafka_epochs(ResponseBody& response) {
     for (CommittedOffset& each : group->offsets) {
         if ((each.last_epoch.value & kKafkaEpochBit) != 0) each.last_epoch = {};
     }
+}
+
+// A heartbeat that changes nothing tells a member only of its own commits.
+bool may_reveal_commits(const RequestBody& request) {
+    return !std::holds_alternative<GroupHeartbeatRequest>(request) &&
+           !std::holds_alternative<ClassicHeartbeatRequest>(request) &&
+           !std::holds_alternative<CommitOffsetsRequest>(request);
 }
 
 Partition& log_of(const Topic& topic) { return *topic.partitions.front(); }
@@ -101,6 +109,8 @@ void GroupLog::discard_coordinator() {
                             "what was asked for may have been done"};
     markers_.clear();
     responses_.reject_all(status);
+    for (const GroupReply& each : ended.lingering.replies)
+        responder_.reject(each.to.from, each.to.correlation_id, status);
     for (const GroupCoordinator::Asker& each : ended.coordinator->take_waiting())
         responder_.reject(each.from, each.correlation_id, status);
     for (const GroupCoordinator::Asker& each : ended.transactions->take_waiting())
@@ -210,10 +220,14 @@ void GroupLog::on_request(Now now, Topic& topic, const ConnectionId& from, const
     GroupRoom capacity = ensure_capacity(now, topic, purpose_of(request.body));
     GroupCoordinator::Asker asker{from, request.correlation_id};
     if (cluster_.feature_level() < kFeatureLevel3) asker.from.stamp.user = 0;  // no member gets an owner yet
+    term_.are_commits_awaited = may_reveal_commits(request.body);
     if (is_transaction_request(request.body))
         return carry_out(now, topic, term_.transactions->on_request(now, asker, request.body, std::move(capacity)));
-    if (std::holds_alternative<CommitOffsetsRequest>(request.body))
-        return carry_out(now, topic, commit_in_order(now, asker, request.body, std::move(capacity)));
+    if (const auto* commit = std::get_if<CommitOffsetsRequest>(&request.body)) {
+        const SyncPolicy policy = capacity.has_all() ? policy_of(*commit) : SyncPolicy();
+        return store_commit(now, topic, from.stamp, policy,
+                            commit_in_order(now, asker, request.body, std::move(capacity)));
+    }
     GroupCoordinator::Output output =
         term_.coordinator->on_request(now.monotonic_ms, asker, request.body, std::move(capacity));
     if (const auto* describe = std::get_if<DescribeGroupRequest>(&request.body))
@@ -250,6 +264,40 @@ GroupCoordinator::Output GroupLog::commit_in_order(Now now, const GroupCoordinat
     if (std::ranges::any_of(output.replies, is_success))
         term_.commits.on_applied(now.monotonic_ms, asker.from.stamp, commit);
     return output;
+}
+
+// A member that waits for each commit would never catch up if those lingered.
+SyncPolicy GroupLog::policy_of(const CommitOffsetsRequest& commit) const {
+    if (commit.rewind && commit.member.empty() && !commit.is_classic) return {};  // an operator's seek
+    SyncPolicy policy = commit.offsets.empty() ? SyncPolicy() : SyncPolicy::laxest();
+    for (const GroupOffset& each : commit.offsets) {
+        const Topic* topic = catalogue_.find(each.topic);
+        if (topic == nullptr) return {};
+        policy.restrict_to(topic->description.config.sync_policy());
+        if (policy.linger_ms == 0) continue;
+        const auto end = listener_->log_end({topic->description.id, each.partition});
+        if (!end || each.offset < end->offset) policy.linger_ms = 0;
+    }
+    return policy;
+}
+
+void GroupLog::store_commit(Now now, Topic& topic, const RequestStamp& stamp, SyncPolicy policy,
+                            GroupCoordinator::Output output) {
+    const std::uint64_t left_ms = linger_left_ms(now, stamp, policy.linger_ms);
+    const bool follows_lingering = output.records.empty() && !term_.lingering.records.empty();
+    term_.are_commits_awaited = left_ms == 0 || (output.records.size() != 1 && !follows_lingering);
+    if (term_.are_commits_awaited) return carry_out(now, topic, std::move(output), policy.skips_sync);
+    writes_.linger().add(now.monotonic_ms + left_ms,
+                         logged_bytes(0, follows_lingering ? 0 : output.records.front().value.size()));
+    term_.lingering_needs_sync = term_.lingering_needs_sync || !policy.skips_sync;
+    std::ranges::move(output.records, std::back_inserter(term_.lingering.records));
+    std::ranges::move(output.replies, std::back_inserter(term_.lingering.replies));
+}
+
+void GroupLog::store_lingering(Now now) {
+    if (term_.lingering.records.empty() || check_leadership() == nullptr) return;
+    Topic& topic = *catalogue_.find(term_.log.topic);
+    carry_out(now, topic, std::exchange(term_.lingering, {}), !std::exchange(term_.lingering_needs_sync, false));
 }
 
 std::vector<ProducerName> GroupLog::on_open_transactions(Now now, Topic& topic, NodeId from,
@@ -291,11 +339,18 @@ GroupRoom GroupLog::ensure_capacity(Now now, const Topic& topic, RoomFor purpose
     return {fits_reserve ? kMaxGroupRecordBytesOnFullDisk : 0, std::move(status), check_new_forms()};
 }
 
-void GroupLog::carry_out(Now now, Topic& topic, GroupCoordinator::Output output) {
+void GroupLog::carry_out(Now now, Topic& topic, GroupCoordinator::Output output, bool skips_sync) {
+    if ((std::exchange(term_.are_commits_awaited, false) || !output.records.empty()) &&
+        !term_.lingering.records.empty()) {
+        GroupCoordinator::Output earlier = std::exchange(term_.lingering, {});
+        output.records.insert(output.records.begin(), earlier.records.begin(), earlier.records.end());
+        output.replies.insert(output.replies.begin(), earlier.replies.begin(), earlier.replies.end());
+        skips_sync = !std::exchange(term_.lingering_needs_sync, false) && skips_sync;
+    }
     Partition& log = log_of(topic);
     Status appended;
     for (const GroupCoordinator::Record& record : output.records)
-        if (appended.ok()) appended = append(now, topic, record, RoomFor::sharing);
+        if (appended.ok()) appended = append(now, topic, record, RoomFor::sharing, skips_sync);
     const std::uint64_t round = log.is_replicated() ? ReplicaManager::next_round(log) : 0;
     for (GroupCoordinator::Reply& reply : output.replies) {
         authorizer_.filter_group_response(reply.to.from, reply.body);
@@ -325,8 +380,16 @@ void GroupLog::carry_out(Now now, Topic& topic, TransactionCoordinator::Output o
     if (log.is_replicated()) replicas_.renew_lease(now, log);
 }
 
-Status GroupLog::append(Now now, Topic& topic, const GroupCoordinator::Record& record, RoomFor purpose) {
+Status GroupLog::append(Now now, Topic& topic, const GroupCoordinator::Record& record, RoomFor purpose,
+                        bool skips_sync) {
+    assert(term_.lingering.records.empty());
     term_.bytes_since_snapshot += logged_bytes(record.group.size(), record.value.size());
+    if (skips_sync && may_skip_sync(cluster_, log_of(topic))) {
+        BatchBuilder batch;
+        batch.add(now.wall_ms, as_bytes(record.group), ByteView(record.value));
+        const auto appended = appender_.append_own_batch(now, topic, log_of(topic), batch.finish(), purpose, true);
+        return appended.ok() ? Status{} : appended.status();
+    }
     return appender_.append_record(now, topic, log_of(topic),
                                    {now.wall_ms, as_bytes(record.group), ByteView(record.value), nullptr}, purpose);
 }
@@ -413,6 +476,8 @@ void GroupLog::compact(Now now, Topic& topic) {
     }
     if (!snapshot && term_.bytes_since_snapshot < std::max(options_.group_log_bytes, 4 * term_.snapshot_bytes)) return;
     if (!ensure_capacity(now, topic, RoomFor::records).has_all()) return;
+    store_lingering(now);
+    if (!has_coordinator()) return;
     if (!snapshot) {
         appender_.flush(now, log);  // a log must start with a whole batch
         snapshot = Snapshot{log.end};

@@ -49,6 +49,8 @@ class GroupLog final : public LeaseWaiter, public Part, private ReadOwner {
                                                    const std::vector<ReportedTransaction>& open);
     // Ends the waiting heartbeats whose clients may no longer read the group or an assigned topic.
     void on_revoked();
+    // Appends the commits that have waited for the end of a round of `linger`.
+    void store_lingering(Now now);
     // Sends the responses and markers that have become safe. Call it at the end of each loop iteration.
     void release(Now now);
     void on_tick(Now now) override;
@@ -82,6 +84,9 @@ class GroupLog final : public LeaseWaiter, public Part, private ReadOwner {
         std::unique_ptr<TransactionCoordinator> transactions;  // refers to `coordinator`
         CommitOrder commits{};
         MemberFilters filters{};
+        GroupCoordinator::Output lingering{};  // commits; no other record is appended before them
+        bool lingering_needs_sync = false;
+        bool are_commits_awaited = false;  // by the response to the request at hand
         PartitionId log;
         Epoch epoch;
         bool is_loaded = false;
@@ -105,6 +110,9 @@ class GroupLog final : public LeaseWaiter, public Part, private ReadOwner {
     Status check_owners(const RequestStamp& stamp, const RequestBody& request) const;
     GroupCoordinator::Output commit_in_order(Now now, const GroupCoordinator::Asker& asker, const RequestBody& request,
                                              GroupRoom capacity);
+    SyncPolicy policy_of(const CommitOffsetsRequest& commit) const;
+    void store_commit(Now now, Topic& topic, const RequestStamp& stamp, SyncPolicy policy,
+                      GroupCoordinator::Output output);
     // Returns the coordinator's log. If this node no longer leads it, discards the coordinator and returns null.
     Partition* check_leadership();
     void discard_coordinator();
@@ -115,9 +123,10 @@ class GroupLog final : public LeaseWaiter, public Part, private ReadOwner {
 
     std::size_t max_record_bytes() const;
     GroupRoom ensure_capacity(Now now, const Topic& topic, RoomFor purpose);
-    void carry_out(Now now, Topic& topic, GroupCoordinator::Output output);
+    void carry_out(Now now, Topic& topic, GroupCoordinator::Output output, bool skips_sync = false);
     void carry_out(Now now, Topic& topic, TransactionCoordinator::Output output, NodeId reporter = {});
-    Status append(Now now, Topic& topic, const GroupCoordinator::Record& record, RoomFor purpose);
+    Status append(Now now, Topic& topic, const GroupCoordinator::Record& record, RoomFor purpose,
+                  bool skips_sync = false);
     void compact(Now now, Topic& topic);
     void continue_snapshot(Now now, Topic& topic, Snapshot& snapshot);
     std::optional<GroupCoordinator::Record> next_of_snapshot(Snapshot& snapshot) const;

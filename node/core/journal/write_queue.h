@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "node/core/base/segment_budget.h"
+#include "node/core/journal/linger_timer.h"
 #include "node/core/journal/write_batch.h"
 #include "node/core/peer/responder.h"
 
@@ -109,6 +110,9 @@ class WriteQueue {
     void release_after_writes(const ReleaseRecords& records);
     void report_when_durable(Milestone milestone) { open_.milestones.push_back(milestone); }
 
+    // For the parts that hold writes back.
+    LingerTimer& linger() { return linger_; }
+
     // --- Events ---
     // Hands the open batch to the journal and opens the next one.
     void submit(Now now);
@@ -155,6 +159,7 @@ class WriteQueue {
     CheckpointSource* checkpoints_ = nullptr;
     WriteListener* listener_ = nullptr;
     SegmentBudget segment_;
+    LingerTimer linger_;
 
     WriteBatch open_;
     std::vector<JournalEntry> entries_;

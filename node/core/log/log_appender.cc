@@ -115,7 +115,7 @@ Result<BatchHeader> LogAppender::append_client_batch(Now now, Topic& topic, Part
 }
 
 Result<BatchHeader> LogAppender::append_own_batch(Now now, Topic& topic, Partition& partition, Buffer batch,
-                                                  RoomFor purpose) {
+                                                  RoomFor purpose, bool skips_sync) {
     assert(partition.role == nullptr || partition.role->leads());
     const std::uint64_t entry_bytes = SegmentBudget::entry_bytes(batch.size());
     if (Status status = writes_.ensure_capacity(now, entry_bytes, purpose); !status.ok()) return status;
@@ -124,7 +124,7 @@ Result<BatchHeader> LogAppender::append_own_batch(Now now, Topic& topic, Partiti
     stamp_batch(batch, partition.end, clock_.append_time_ms(now), append_epoch(partition));
     auto header = read_batch_header(batch);
     writes_.reserve_records(entry_bytes, batch.size() + kWaitingRequestBytes);
-    append_batch(now, topic, partition, SharedBytes::take(std::move(batch)), *header);
+    append_batch(now, topic, partition, SharedBytes::take(std::move(batch)), *header, skips_sync);
     return header;
 }
 
@@ -186,7 +186,7 @@ void LogAppender::append_coalesced(Now now, Topic& topic, Partition& partition, 
 
 // The caller has reserved the batch's capacity.
 void LogAppender::append_batch(Now now, Topic& topic, Partition& partition, SharedBytes bytes,
-                               const BatchHeader& header) {
+                               const BatchHeader& header, bool skips_sync) {
     replay_batch(topic, partition, header);
     assert(has_ordered_offsets(partition) && partition.end == header.end_offset());
     assert(partition.high_watermark <= header.base_offset);
@@ -196,8 +196,9 @@ void LogAppender::append_batch(Now now, Topic& topic, Partition& partition, Shar
     counters_.bytes += header.size_bytes;
     report_when_durable(partition);
     const ByteView batch = bytes.view();  // the open write keeps the bytes
-    writes_.append_records({EntryType::batch, partition.id, header.base_offset, std::move(bytes)},
-                           topic.description.config.sync || header.is_lost || header.marker != Marker::none);
+    writes_.append_records(
+        {EntryType::batch, partition.id, header.base_offset, std::move(bytes)},
+        (topic.description.config.sync && !skips_sync) || header.is_lost || header.marker != Marker::none);
     if (header.extension_bytes > 0) store_cursor(now, partition, header, batch);
     if (partition.role == nullptr) return;
     listener_->on_replicated_append(partition);

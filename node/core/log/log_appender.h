@@ -11,6 +11,7 @@
 #include "node/core/base/core_context.h"
 #include "node/core/base/inbound_message.h"
 #include "node/core/base/random.h"
+#include "node/core/cluster/cluster.h"
 #include "node/core/journal/write_queue.h"
 #include "node/core/log/coalescer.h"
 #include "node/core/log/origins/origin_index.h"
@@ -27,6 +28,12 @@ class AppendListener {
     // A batch was appended to a log that has replicas.
     virtual void on_replicated_append(Partition& partition) = 0;
 };
+
+// Whether a log that is otherwise synced may lose its newest batches in a power cut. A node's journal keeps a prefix,
+// so nothing in it refers to what is lost; but other nodes could.
+inline bool may_skip_sync(const Cluster& cluster, const Partition& partition) {
+    return cluster.is_alone() && !partition.is_replicated();
+}
 
 class LogAppender final : public RecordBuffer {
   public:
@@ -48,8 +55,9 @@ class LogAppender final : public RecordBuffer {
     // Stamps and appends the verified batch that fills `frame` from byte `at` on. Returns the stamped header.
     Result<BatchHeader> append_client_batch(Now now, Topic& topic, Partition& partition, InboundMessage& message,
                                             std::size_t frame, std::size_t at);
-    // The same for a batch that this node has made, such as a marker.
-    Result<BatchHeader> append_own_batch(Now now, Topic& topic, Partition& partition, Buffer batch, RoomFor purpose);
+    // The same for a batch that this node has made, such as a marker. `skips_sync` requires may_skip_sync().
+    Result<BatchHeader> append_own_batch(Now now, Topic& topic, Partition& partition, Buffer batch, RoomFor purpose,
+                                         bool skips_sync = false);
     // Appends the leader's verified batch that begins at byte `at` of `frame`. After a purge, the first batch of a log
     // may begin below the log's start.
     Status append_replica_batch(Now now, Topic& topic, Partition& partition, const SharedBytes& frame, std::size_t at,
@@ -121,7 +129,8 @@ class LogAppender final : public RecordBuffer {
   private:
     RoomFor room_for(const Topic& topic) const;
     void append_coalesced(Now now, Topic& topic, Partition& partition, Buffer& batch);
-    void append_batch(Now now, Topic& topic, Partition& partition, SharedBytes bytes, const BatchHeader& header);
+    void append_batch(Now now, Topic& topic, Partition& partition, SharedBytes bytes, const BatchHeader& header,
+                      bool skips_sync = false);
     void store_cursor(Now now, Partition& partition, const BatchHeader& header, ByteView batch);
     void store_watermark(Partition& partition);
     void release_copy(const Partition& partition, Offset below);

@@ -55,6 +55,7 @@ struct Partition {
     Epoch last_epoch;
     std::uint16_t life = 0;     // changes when a move converts or drops the log; see WrittenEnd
     bool is_elsewhere = false;  // only other nodes keep the partition
+    bool has_lingering = false;  // see LingeringProduces
     std::uint32_t rewrites = 0;  // changes when offsets that could be read get other content: by a new log, or by compaction
     ProducerTable producers;
     // Null while the log has no open and no aborted transaction, and ends with a record.

@@ -21,7 +21,9 @@ bool ClientFacts::add_to(const ConnectionId& from, RequestBody& request) const {
 }
 
 void ClientFacts::on_topic_altered(Now /*now*/, Topic& topic, const TopicDescription& next) {
-    if (topic.description.config.stamps_writer != next.config.stamps_writer) ++version_;
+    const TopicConfig& config = topic.description.config;
+    if (config.stamps_writer != next.config.stamps_writer || config.sync_policy() != next.config.sync_policy())
+        ++version_;
 }
 
 RewrittenMessage::RewrittenMessage(Request& request, InboundMessage& original)

@@ -19,7 +19,7 @@ class ClientFacts final : public TopicListener {
     // True if the request has changed. Its `writer` is valid until the users change.
     bool add_to(const ConnectionId& from, RequestBody& request) const;
 
-    // Changes when a topic begins or ceases to name its writers, which the MQTT engine must know.
+    // Changes with the topic settings that gateways apply themselves.
     std::uint64_t version() const { return version_; }
     void on_topic_altered(Now now, Topic& topic, const TopicDescription& next) override;
     void on_topic_deleted(Topic& /*topic*/) override {}

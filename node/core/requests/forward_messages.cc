@@ -6,12 +6,13 @@
 
 #include "node/core/base/log_entries.h"
 #include "node/core/base/peer_codec_parts.h"
+#include "schema/topics/linger.h"
 
 namespace sedge::node {
 namespace {
 
 constexpr std::uint32_t kForwardHeaderFields = 8;  // so it is longer than a bare ticket
-constexpr std::uint32_t kFieldsWithUser = 10, kFieldsWithView = 11, kFieldsWithFence = 15;
+constexpr std::uint32_t kFieldsWithUser = 10, kFieldsWithView = 11, kFieldsWithFence = 15, kFieldsWithLinger = 16;
 constexpr std::uint32_t kClockReadingFields = 2;
 // No clock runs for so long, and sums of such times cannot overflow.
 constexpr std::uint64_t kLatestPeerTimeMs = std::uint64_t{1} << 56U;
@@ -40,7 +41,9 @@ Buffer encode_forward_header(const ForwardHeader& header) {
     const std::uint32_t fields_without_fence = stamp.user == 0   ? kForwardHeaderFields
                                                : stamp.view == 0 ? kFieldsWithUser
                                                                  : kFieldsWithView;
-    const std::uint32_t fields = stamp.fence.is_set() ? kFieldsWithFence : fields_without_fence;
+    const std::uint32_t fields = stamp.linger_ms        ? kFieldsWithLinger
+                                 : stamp.fence.is_set() ? kFieldsWithFence
+                                                        : fields_without_fence;
     writer.array(fields);
     write_uints(writer, {header.ticket, header.deadline->nonce, header.deadline->ms, stamp.connection, stamp.sequence,
                          stamp.sent_after_ms, stamp.client, stamp.raises_epoch ? 1U : 0U});
@@ -48,6 +51,7 @@ Buffer encode_forward_header(const ForwardHeader& header) {
     if (fields >= kFieldsWithView) writer.uint(stamp.view);
     if (const StampedFence& fence = stamp.fence; fields >= kFieldsWithFence)
         write_uints(writer, {fence.term, fence.valid_to, fence.needs, fence.is_unannounced ? 1U : 0U});
+    if (stamp.linger_ms) writer.uint(*stamp.linger_ms);
     return out;
 }
 
@@ -69,6 +73,8 @@ std::optional<ForwardHeader> decode_forward_header(ByteView bytes) {
         const StampedFence fence{own[0], own[1], own[2], own[3] != 0};
         if (fence.is_set()) stamp.fence = fence;
     }
+    if (const auto all = read_leading_numbers<kFieldsWithLinger>(bytes))
+        stamp.linger_ms = static_cast<std::uint16_t>(std::min<std::uint64_t>(all->back(), kMaxLingerMs));
     return ForwardHeader{ticket, PeerTime{nonce, deadline_ms}, stamp};
 }
 

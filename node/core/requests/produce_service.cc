@@ -87,18 +87,71 @@ ProduceService::ProduceService(const CoreContext& context, Responder& responder,
       abort_fence_(fences.aborts),
       fences_(fences.writes),
       conditions_(conditions),
-      strays_(strays) {}
+      strays_(strays),
+      lingering_(context.catalogue, appender) {}
 
 void ProduceService::on_produce(Now now, const ConnectionId& from, const Request& request, InboundMessage& message) {
     ++counters_.requests;
     const Call call{now, from, request.correlation_id, std::get<ProduceRequest>(request.body)};
-    Status status = produce(call, message, request.header_bytes);
+    Status status = admit(from);
+    finish(call, status.ok() ? produce(call, message, request.header_bytes) : std::move(status));
+}
+
+void ProduceService::finish(const Call& call, Status status) {
     if (status.ok())
-        replicas_.on_live_record(now);
+        replicas_.on_live_record(call.now);
     else if (call.request.acks == Acks::none)
         responder_.count_error(status.code);
     else
-        responder_.reject(from, request.correlation_id, std::move(status));
+        responder_.reject(call.from, call.correlation_id, std::move(status));
+}
+
+Partition& ProduceService::partition_for(const Call& call, Topic& topic) const {
+    if (call.lingered_for != nullptr) return *call.lingered_for;
+    return *topic.partition(router_.choose_partition(call.from, call.request, topic));
+}
+
+bool ProduceService::lingers(const Call& call, const Topic& topic, Partition& partition, ByteView batch,
+                             bool is_ordinary) {
+    const TopicConfig& config = topic.description.config;
+    const std::uint64_t left_ms = linger_left_ms(call.now, call.from.stamp, config.linger_ms);
+    if (call.lingered_for != nullptr || (left_ms == 0 && !partition.has_lingering)) return false;
+    LingerTimer& timer = writes_.linger();
+    const ProduceRequest& request = call.request;
+    const bool is_full =
+        timer.is_hurried() || batch.size() + request.value.value_or(ByteView()).size() >= kFullRoundBytes;
+    // A refusal does not wait either.
+    if (left_ms == 0 || is_full || !is_ordinary || request.at_offset || !request.condition.empty() ||
+        !replicas_.admit(call.now, topic, partition, request.acks).ok()) {
+        timer.hurry();
+        store_lingering(call.now);
+        return false;
+    }
+    ProduceRequest dated = request;
+    if (batch.empty() && !dated.timestamp_ms) dated.timestamp_ms = call.now.wall_ms;
+    LingeringProduce produce(call.from, call.correlation_id, dated, batch);
+    timer.add(call.now.monotonic_ms + left_ms, produce.size_bytes());
+    if (lingering_.add(partition, std::move(produce)) >= config.max_batch_bytes) timer.hurry();
+    return true;
+}
+
+bool ProduceService::take_round_end(Now now) {
+    if (!lingering_.empty() && lingering_.is_leadership_ending()) writes_.linger().hurry();
+    return writes_.linger().take_end(now);
+}
+
+void ProduceService::store_lingering(Now now) {
+    for (LingeringProduces::Entry& each : lingering_.take()) {
+        const Request request = each.produce.request();
+        const Call call{now, each.produce.from(), request.correlation_id, std::get<ProduceRequest>(request.body),
+                        lingering_.partition_of(each)};
+        if (call.lingered_for == nullptr) {
+            finish(call, {ErrorCode::not_leader,
+                          node_name(options_) + " no longer leads the partition, and has stored nothing; try again"});
+        } else {
+            finish(call, produce(call, each.produce, request.header_bytes));
+        }
+    }
 }
 
 Status ProduceService::admit(const ConnectionId& from) const {
@@ -112,7 +165,6 @@ Status ProduceService::admit(const ConnectionId& from) const {
 
 Status ProduceService::produce(const Call& call, InboundMessage& message, std::size_t header_bytes) {
     const ProduceRequest& request = call.request;
-    if (Status status = admit(call.from); !status.ok()) return status;
     Topic* topic = catalogue_.find(request.topic);
     if (topic == nullptr) return no_topic(request.topic);
     if (is_internal_topic(request.topic)) return internal_topic_error();
@@ -139,6 +191,8 @@ Status ProduceService::produce(const Call& call, InboundMessage& message, std::s
 
 Status ProduceService::produce_record(const Call& call, Topic& topic) {
     const ProduceRequest& request = call.request;
+    Partition& partition = partition_for(call, topic);
+    if (lingers(call, topic, partition, {}, true)) return {};
     Coalescer::Record record{request.timestamp_ms.value_or(call.now.wall_ms), request.key, request.value, nullptr};
     headers_.clear();
     if (request.headers) read_record_headers(*request.headers, headers_);
@@ -152,7 +206,6 @@ Status ProduceService::produce_record(const Call& call, Topic& topic) {
     const std::size_t batch_bytes = kBatchHeaderBytes + Coalescer::size_bytes(record);
     if (batch_bytes > topic.description.config.max_batch_bytes) return too_large_for_topic(topic);
     if (!writes_.segment().is_storable(batch_bytes)) return too_large_for_segment(options_);
-    Partition& partition = *topic.partition(router_.choose_partition(call.from, request, topic));
     if (Status status = replicas_.admit(call.now, topic, partition, request.acks); !status.ok()) return status;
     if (Status status = check_restored(topic, partition); !status.ok()) return status;
     if (!request.condition.empty()) {
@@ -182,7 +235,8 @@ Status ProduceService::produce_batch(const Call& call, Topic& topic, InboundMess
     if (header.version != 1) {
         if (Status status = check_feature_level("store batches of version 2"); !status.ok()) return status;
     }
-    Partition& partition = *topic.partition(router_.choose_partition(call.from, call.request, topic));
+    Partition& partition = partition_for(call, topic);
+    if (lingers(call, topic, partition, bytes, !is_copy && !header.is_transactional)) return {};
     if (Status status = replicas_.admit(call.now, topic, partition, call.request.acks); !status.ok()) return status;
     if (Status status = call.request.at_offset ? Status{} : check_restored(topic, partition); !status.ok())
         return status;
@@ -227,9 +281,11 @@ Status ProduceService::produce_batch(const Call& call, Topic& topic, InboundMess
     if (changed && changed->size() > limits::kMaxBatchBytes) return too_large_for_topic(topic);
     if (!writes_.segment().is_storable(changed ? changed->size() : bytes.size()))
         return too_large_for_segment(options_);
-    const auto appended =
-        changed ? appender_.append_own_batch(call.now, topic, partition, std::move(*changed), RoomFor::records)
-                : appender_.append_client_batch(call.now, topic, partition, message, frame, at);
+    const bool skips_sync = call.from.stamp.skips_sync && may_skip_sync(cluster_, partition);
+    if (skips_sync && !changed) changed.emplace(bytes.begin(), bytes.end());
+    const auto appended = changed ? appender_.append_own_batch(call.now, topic, partition, std::move(*changed),
+                                                               RoomFor::records, skips_sync)
+                                  : appender_.append_client_batch(call.now, topic, partition, message, frame, at);
     if (!appended.ok()) return appended.status();
     acknowledge(call, topic, partition, appended->base_offset, appended->end_offset(), false);
     return {};

@@ -13,18 +13,20 @@
 
 #include "node/core/base/core_context.h"
 #include "node/core/base/lifecycle.h"
+#include "node/core/base/part.h"
 #include "node/core/keys/key_conditions.h"
 #include "node/core/keys/stray_keys.h"
 #include "node/core/log/log_appender.h"
 #include "node/core/replication/replica_manager.h"
 #include "node/core/requests/abort_fence.h"
 #include "node/core/requests/copy_rules.h"
+#include "node/core/requests/lingering_produces.h"
 #include "node/core/requests/request_router.h"
 #include "node/core/requests/write_fences.h"
 
 namespace sedge::node {
 
-class ProduceService {
+class ProduceService final : public Part {
   public:
     struct Counters {
         std::uint64_t requests = 0, duplicates = 0;
@@ -47,6 +49,11 @@ class ProduceService {
     // Checks whether this node takes any writes from the client now.
     Status admit(const ConnectionId& from) const;
 
+    // True once for each round of `linger`. Ask at the end of each loop iteration.
+    bool take_round_end(Now now);
+    void store_lingering(Now now);
+    std::uint64_t next_tick_ms() const override { return writes_.linger().due_ms(); }
+
     const Counters& counters() const { return counters_; }
 
   private:
@@ -56,8 +63,13 @@ class ProduceService {
         const ConnectionId& from;
         std::uint64_t correlation_id;
         const ProduceRequest& request;
+        Partition* lingered_for = nullptr;
     };
 
+    void finish(const Call& call, Status status);
+    Partition& partition_for(const Call& call, Topic& topic) const;
+    // True if the request waits for the end of the round. Otherwise nothing lingers for its partition any more.
+    bool lingers(const Call& call, const Topic& topic, Partition& partition, ByteView batch, bool is_ordinary);
     // After an error, these have neither appended nor responded.
     Status produce(const Call& call, InboundMessage& message, std::size_t header_bytes);
     Status produce_record(const Call& call, Topic& topic);
@@ -99,6 +111,7 @@ class ProduceService {
     KeyConditions& conditions_;
     StrayKeys& strays_;
 
+    LingeringProduces lingering_;
     std::vector<RecordHeader> headers_;  // of the record at hand; a member so that its memory is reused
     Counters counters_;
 };

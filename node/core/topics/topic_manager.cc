@@ -370,6 +370,10 @@ MeshSnapshot TopicManager::snapshot_for(const Topic& topic) const {
 }
 
 Status TopicManager::check_feature_level(const TopicDescription& before, const TopicDescription& after) const {
+    if (const TopicSetting* setting = setting_of_level(after.config, kFeatureLevel4)) {
+        const std::string what = "keep to the topic setting " + std::string(setting->name);
+        if (Status status = cluster_.check_level(kFeatureLevel4, what); !status.ok()) return status;
+    }
     const TopicSetting* const newest = setting_of_level(after.config, kFeatureLevel3);
     if ((newest != nullptr || !after.config.ancestors.empty()) && cluster_.feature_level() < kFeatureLevel3) {
         if (lowest_feature_level(cluster_.members()) >= kFeatureLevel3)

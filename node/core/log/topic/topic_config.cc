@@ -90,6 +90,14 @@ Status set_durability(TopicConfig& config, std::string_view value) {
     return {};
 }
 
+Status set_linger(TopicConfig& config, std::string_view value) {
+    const auto linger_ms = value == "0" ? std::optional<std::uint64_t>(0) : parse_duration_ms(value);
+    if (!linger_ms) return wrong("linger", value, "a time from 0s to 2s", duration_problem(value));
+    if (*linger_ms > kMaxLingerMs) return wrong("linger", value, "a time from 0s to 2s", "clients would time out");
+    config.linger_ms = static_cast<std::uint32_t>(*linger_ms);
+    return {};
+}
+
 Status set_timestamps(TopicConfig& config, std::string_view value) {
     if (value != "create" && value != "append") return wrong("timestamps", value, "create or append");
     config.stamps_time = value == "append";
@@ -150,6 +158,7 @@ constexpr std::array<SettingAccess, kTopicSettings.size()> kSettingAccess{{
     {"linked_both_ways", [](TopicConfig& c, std::string_view value) { return set_switch(c.linked_both_ways, "linked_both_ways", value); },
      [](const TopicConfig& c) { return switch_text(c.linked_both_ways); }},
     {kGrownFrom, set_grown_from, [](const TopicConfig& c) { return c.grown_from; }},
+    {"linger", set_linger, [](const TopicConfig& c) { return format_duration_ms(c.linger_ms); }},
 }};
 static_assert(std::ranges::equal(kSettingAccess, kTopicSettings, {}, &SettingAccess::name, &TopicSetting::name));
 

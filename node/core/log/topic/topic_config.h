@@ -11,6 +11,7 @@
 #include "schema/keys/partition_counts.h"
 #include "schema/limits.h"
 #include "schema/status.h"
+#include "schema/topics/linger.h"
 #include "schema/topics/topic_ancestors.h"
 
 namespace sedge {
@@ -36,9 +37,11 @@ struct TopicConfig {
     bool stamps_writer = false;                                           // stamp_writer
     bool linked_both_ways = false;                                        // the nodes set it, see link_cycles.h
     std::string grown_from{kNeverGrown};                                  // the nodes set it, see partition_counts.h
+    std::uint32_t linger_ms = 0;                                          // feature level 4
 
     // True if concurrent writes of a key in linked meshes are settled, see key_settler.h.
     bool converges() const { return compacts && linked_both_ways; }
+    SyncPolicy sync_policy() const { return {linger_ms, !sync}; }
     bool operator==(const TopicConfig&) const = default;
 };
 

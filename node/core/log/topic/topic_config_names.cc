@@ -51,7 +51,7 @@ constexpr std::string_view kSegmentsAreShared =
     "all topics of a node share its segments; see sedged --segment-bytes and --segment-max-age";
 constexpr std::string_view kFixedDirtyRatio =
     "a pass begins when half of a log is new, or within max_compaction_lag; sedge topic compact runs one now";
-constexpr std::array<FixedKafkaKey, 12> kFixedKafkaKeys{{
+constexpr std::array<FixedKafkaKey, 13> kFixedKafkaKeys{{
     {"compression.type", "producer", "batches are stored as the producer compressed them"},
     {"unclean.leader.election.enable", "false", "an unclean election needs sedge topic recover --accept-loss"},
     {"replication.factor", "", "give the number of replicas when you create the topic (-r)"},
@@ -64,6 +64,7 @@ constexpr std::array<FixedKafkaKey, 12> kFixedKafkaKeys{{
     {"file.delete.delay.ms", "", kSegmentsAreShared},
     {"preallocate", "true", kSegmentsAreShared},
     {"min.cleanable.dirty.ratio", "0.5", kFixedDirtyRatio},
+    {"linger.ms", "", "it is a setting of producers; a topic's own is `linger`, such as linger=2s"},
 }};
 
 Result<NativeTopicSetting> translate_topic_value(const TopicKeySpelling& spelling, std::string_view value) {
@@ -73,7 +74,7 @@ Result<NativeTopicSetting> translate_topic_value(const TopicKeySpelling& spellin
         return Status{ErrorCode::invalid_config,
                       "Kafka's " + std::string(spelling.name) +
                           " has no counterpart: use durability=fsync to sync before every acknowledgement, or "
-                          "durability=os to sync about once a second"};
+                          "durability=os to sync within 30 seconds"};
     }
     NativeTopicSetting setting{spelling.native_key, std::string(value)};
     if (spelling.native_key == "timestamps") {

@@ -87,6 +87,7 @@ void LeadershipTransfer::review(Now now, Partition& partition) {
     TransferState& transfer = leader.transfer;
     const bool is_forced = !cluster_.can_store(options_.node_id) && has_successor(now, leader.replicas.chosen());
     if (!is_forced && transfer.purpose() == Purpose::none) return transfer.cancel();
+    if (!is_forced && partition.has_lingering) return;  // LingeringProduces sees the purpose, and ends its round
     transfer.begin_draining(now.monotonic_ms);
     if (!successors_have_all(now, partition)) {
         const std::uint64_t optional_ms = transfer.purpose() == Purpose::move ? kMakeWayMs : mesh_limits::kHandBackMs;
