@@ -1,5 +1,6 @@
 #include "node/gateway/mqtt/mqtt_broker.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "node/gateway/mqtt/base/engine_limits.h"
@@ -113,6 +114,7 @@ std::uint64_t MqttBroker::poll() {
         parts_->poll_once();
     } while (parts_->has_work());
     parts_->services.feeds.trim();
+    context.is_due(std::max(context.linger.due_ms(), context.now_ms() + 1));
     if (context.tasks.has_yielded()) context.is_due(context.now_ms() + 1);
     return context.take_next_poll_ms();
 }

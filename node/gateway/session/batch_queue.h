@@ -33,6 +33,8 @@ class BatchQueue {
     // Visits all records in order and leaves the queue empty.
     void drain(const std::function<void(const RecordView&)>& visit);
 
+    bool has_closed_batch() const { return !closed_.empty(); }
+    bool has_open_batch() const { return !open_.empty(); }
     bool has_one_batch() const { return closed_.size() == 1 && open_.empty(); }
     bool empty() const { return closed_.empty() && open_.empty(); }
     std::size_t size_bytes() const { return closed_bytes_ + (open_.empty() ? 0 : open_.size_bytes()); }

@@ -100,6 +100,10 @@ void GroupSession::begin_handover(std::uint64_t now_ms, bool is_leave) {
     std::vector<PartitionIndex> lost = consumer_.assignment();
     std::erase_if(lost, [&](PartitionIndex each) { return kept.contains(each); });
     for (const PartitionIndex each : lost) consumer_.pause(each);
+    if (!lost.empty() && commit_call_.is_pending()) {  // it may linger
+        commit_call_.cancel();
+        has_progressed_ = true;
+    }
     handover_ = Handover{std::move(lost), now_ms + kHandoverMs, is_leave};
 }
 
@@ -172,7 +176,10 @@ std::uint64_t GroupSession::commit_if_due(std::uint64_t now_ms) {
         return kNeverMs;
     }
     next_commit_ms_ = now_ms + kCommitIntervalMs;
-    commit_call_.start(request, [this, offsets = request.offsets](const Reply& reply) { on_commit(reply, offsets); });
+    RequestStamp stamp;
+    if (handover_ || !has_committed_start_) stamp.linger_ms = 0;
+    commit_call_.start(
+        request, [this, offsets = request.offsets](const Reply& reply) { on_commit(reply, offsets); }, {}, stamp);
     return kNeverMs;
 }
 

@@ -3,7 +3,7 @@
 // Invariants:
 //  - A record stays queued until the partition has acknowledged it with acks=all, or has rejected it for good.
 //  - One batch is in flight, and is resent with the same sequence number until its outcome is known. Retries therefore
-//    neither reorder nor duplicate records. The next batch grows meanwhile, so no linger is needed.
+//    neither reorder nor duplicate records. The next batch grows meanwhile.
 //  - Further batches may be sent ahead, with the sequence numbers that they will have. The partition stores none of
 //  them
 //    before its predecessor. Only an acknowledgement of such a batch counts, and only once it is the oldest.

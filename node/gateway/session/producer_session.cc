@@ -46,6 +46,11 @@ void ProducerSession::add(RecordView& record, std::string_view writer, std::uint
     enqueue(record, tag);
 }
 
+void ProducerSession::let_linger(std::uint64_t now_ms, std::uint64_t wall_ms) {
+    may_linger_ = layout_.linger_ms != 0;
+    if (added_bytes_ != 0) linger_.join(now_ms, wall_ms, layout_.linger_ms, added_bytes_);
+}
+
 void ProducerSession::check_settings() {
     has_settings_ = false;
     lookup_.refresh();
@@ -56,9 +61,11 @@ void ProducerSession::enqueue(const RecordView& record, std::uint64_t tag) {
     BatchQueue& queue = partitions_[index].queue();
     if (queue.empty()) next_send_ms_ = 0;
     if (tag != 0) partitions_[index].tags.push_back({tag, record.key.has_value()});
-    queued_bytes_ -= queue.size_bytes();
+    if (!queue.has_open_batch()) partitions_[index].round = linger_.number();
+    const std::size_t bytes_before = queue.size_bytes();
     const bool has_filled_batch = queue.add(record, std::min(layout_.max_batch_bytes, kLargestProducedBatchBytes));
-    queued_bytes_ += queue.size_bytes();
+    queued_bytes_ += queue.size_bytes() - bytes_before;
+    added_bytes_ += has_filled_batch ? kFullRoundBytes : queue.size_bytes() - bytes_before;
     if (has_filled_batch && index == keyless_partition_) advance_keyless_partition();
 }
 
@@ -103,6 +110,12 @@ bool ProducerSession::has_batch_in_flight() const {
 }
 
 std::uint64_t ProducerSession::poll(std::uint64_t now_ms) {
+    const bool may_linger = std::exchange(may_linger_, false), has_added = std::exchange(added_bytes_, 0) != 0;
+    if (!may_linger) linger_.hurry();
+    if (now_ms >= linger_.due_ms() || (has_added && !may_linger)) {
+        linger_.close();
+        next_send_ms_ = 0;
+    }
     if (is_awaiting_responses_) {
         if (has_batch_in_flight()) return kNeverMs;
         is_awaiting_responses_ = false;
@@ -111,13 +124,14 @@ std::uint64_t ProducerSession::poll(std::uint64_t now_ms) {
     } else if (now_ms >= next_send_ms_) {
         next_send_ms_ = send_due_batches(now_ms, false);
     }
-    return std::min(next_send_ms_, lookup_.poll(now_ms));
+    return std::min({next_send_ms_, linger_.due_ms(), lookup_.poll(now_ms)});
 }
 
 std::uint64_t ProducerSession::send_due_batches(std::uint64_t now_ms, bool is_topic_confirmed) {
     std::uint64_t next_ms = kNeverMs;
     for (Partition& partition : partitions_) {
         if (partition.queue().empty() || partition.is_sending()) continue;
+        if (linger_.is_open(partition.round) && !partition.queue().has_closed_batch()) continue;
         if (now_ms < partition.retry().due_ms()) {
             next_ms = std::min(next_ms, partition.retry().due_ms());
         } else if (partition.is_at_sequence_zero() && !is_topic_confirmed) {
@@ -132,7 +146,8 @@ std::uint64_t ProducerSession::send_due_batches(std::uint64_t now_ms, bool is_to
 void ProducerSession::send(std::uint64_t now_ms, Partition& partition) {
     partition.sent_ms = now_ms;
     partition.send(options_.topic, layout_.max_batch_bytes,
-                   [this, &partition](const WriteOutcome& outcome) { on_outcome(partition, outcome); });
+                   [this, &partition](const WriteOutcome& outcome) { on_outcome(partition, outcome); },
+                   {.linger_ms = linger_.left_ms(now_ms)});
     if (partition.partition().value == keyless_partition_) advance_keyless_partition();
     if (now_ms >= layout_ms_ + kLayoutMaxAgeMs) lookup_.refresh();
     lookup_.watch_growth(now_ms);  // needs no timer: new partitions matter only while records flow

@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 
+#include "node/gateway/session/linger_round.h"
 #include "node/gateway/session/partition_writer.h"
 #include "node/gateway/session/topic_lookup.h"
 
@@ -42,6 +43,8 @@ class ProducerSession {
     // the header of `writer`, or the node's if that is empty. OnOutcome gets a `tag` that is not 0, perhaps within this
     // call; all records have one, or none has. Requires has_capacity().
     void add(RecordView& record, std::string_view writer, std::uint64_t tag);
+    // Keeps to the topic's `linger` in the next poll(). Without it, that sends all records.
+    void let_linger(std::uint64_t now_ms, std::uint64_t wall_ms);
     // Takes no record before it has looked the topic up again.
     void check_settings();
     // Sends what is due. Call it after add() and after responses; returns when to call it at the latest.
@@ -59,7 +62,8 @@ class ProducerSession {
     struct Partition : PartitionWriter {
         using PartitionWriter::PartitionWriter;
         std::uint64_t sent_ms = 0;
-        std::deque<Tagged> tags;  // of the queued records
+        LingerRound::Number round = 0;  // of its open batch
+        std::deque<Tagged> tags;        // of the queued records
     };
 
     bool has_batch_in_flight() const;
@@ -77,6 +81,9 @@ class ProducerSession {
     const OnOutcome on_outcome_;
     TopicLookup lookup_;
     TopicLayout layout_;
+    LingerRound linger_;
+    std::size_t added_bytes_ = 0;  // since the last poll()
+    bool may_linger_ = false;
     std::uint64_t layout_ms_ = 0;
     std::deque<Partition> partitions_;
     std::size_t keyless_partition_ = 0;

@@ -53,7 +53,8 @@ void TopicLookup::on_reply(const Reply& reply) {
                              max_batch_bytes_of(topic),
                              listed_setting(topic, "stamp_writer") == "true",
                              !grown_from.empty() && grown_from != kNeverGrown,
-                             partition_counts_of(grown_from, partitions)};
+                             partition_counts_of(grown_from, partitions),
+                             sync_policy_of(topic).linger_ms};
     retry_.on_success();
     is_wanted_ = false;
     partitions_ = layout.partitions;

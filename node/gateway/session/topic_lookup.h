@@ -19,6 +19,7 @@ struct TopicLayout {
     std::size_t max_batch_bytes = limits::kDefaultBatchBytes;
     bool stamps_writer = false, has_grown = false;
     PartitionHistory partition_counts{};
+    std::uint32_t linger_ms = 0;
 };
 
 class TopicLookup {

@@ -31,6 +31,7 @@ InputBridge::InputBridge(RequestChannel& channel, PeerSocket& socket, const ZmqE
 std::uint64_t InputBridge::poll(std::uint64_t now_ms, std::uint64_t wall_ms) {
     if (replies_ && !is_stopping_) send_replies();
     const Received received = has_last_requests_ ? Received::all : receive(wall_ms);
+    if (!is_stopping_ && (!replies_ || replies_->has_capacity())) producer_.let_linger(now_ms, wall_ms);
     const std::uint64_t next_ms = producer_.poll(now_ms);
     if (replies_) send_replies();
     const bool is_closing = replies_ && is_stopping_;

@@ -15,6 +15,7 @@
 
 #include "node/gateway/mqtt/base/message_ages.h"
 #include "node/gateway/mqtt/mqtt_environment.h"
+#include "node/gateway/session/linger_round.h"
 #include "node/gateway/session/request_channel.h"
 #include "node/gateway/session/retry.h"
 #include "schema/mqtt/session_record.h"
@@ -94,6 +95,7 @@ class EngineContext {
     MemoryAccounts memory;
     MqttCounters counters;
     MessageAges ages{*this};
+    LingerRound linger;  // one for all topics, so that a record and its retained copy leave together
     bool is_stopping = false;
     // All nodes of the mesh read the records that release 0.3 has added to the sessions' topic.
     bool is_mesh_upgraded = false;
@@ -115,6 +117,10 @@ class EngineContext {
     void read_clock() { now_ = environment.now(); }
     std::uint64_t now_ms() const { return now_.monotonic_ms; }
     std::uint64_t wall_ms() const { return now_.wall_ms; }
+
+    LingerRound::Number join_round(SyncPolicy policy, std::size_t bytes) {
+        return linger.join(now_ms(), wall_ms(), is_stopping ? 0 : policy.linger_ms, bytes);
+    }
 
     // The present, or a time so long ago.
     Moment moment(std::uint64_t ago_ms = 0) const;

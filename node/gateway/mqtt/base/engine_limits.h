@@ -69,7 +69,7 @@ inline constexpr std::uint64_t kOutageMs = 3'000;
 inline constexpr std::uint64_t kSessionOutageMs = 6'000;
 // The longest wait for a silent node, before the others finish a session that it holds.
 inline constexpr std::uint64_t kLongestSilenceMs = 60'000;
-inline constexpr std::uint64_t kLingerMs = 30'000;         // for packets that a closed connection left behind
+inline constexpr std::uint64_t kLastPacketsMs = 30'000;    // for packets that a closed connection left behind
 inline constexpr std::uint64_t kUnsentAtLimitMs = 2'000;   // at kMaxTotalUnsentBytes, before clients are disconnected
 inline constexpr std::uint64_t kCheckpointMs = 1'000;      // how often a session stores what it has delivered
 inline constexpr std::uint64_t kSharedSyncWaitMs = 1'000;  // and how long it then waits for another write

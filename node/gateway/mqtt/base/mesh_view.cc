@@ -214,6 +214,7 @@ void MappedTopic::on_described(const TopicInfo& info) {
     is_compacted_ = has_setting(info, "cleanup", [](const std::string& value) { return value != "delete"; });
     max_batch_bytes_ = max_batch_bytes_of(info);
     is_of_level_4_ = sedge::is_of_level_4(info.id);
+    sync_policy_ = sync_policy_of(info);
     stamps_writer_ = is_turned_on(info, "stamp_writer");
     partitions_ = static_cast<std::uint32_t>(info.partitions.size());
     if (std::exchange(id_tag_, tag_of(info.id)) != id_tag_) {

@@ -83,6 +83,7 @@ class MappedTopic {
     bool is_compacted() const { return is_compacted_; }
     std::size_t max_batch_bytes() const { return max_batch_bytes_; }
     bool stamps_writer() const { return stamps_writer_; }
+    SyncPolicy sync_policy() const { return sync_policy_; }
     bool is_replicated() const { return most_replicas_ > 1; }
     // The highest offset that the list's entries for this topic stand for; 0 if it has none.
     std::uint64_t end_in(const std::vector<TopicOffsets>& list, std::uint32_t partition) const;
@@ -133,6 +134,7 @@ class MappedTopic {
     std::size_t awaited_partitions_ = 0;
     std::uint64_t tag_ = 0, id_tag_ = 0;
     TopicAncestors ancestors_;
+    SyncPolicy sync_policy_;
     std::uint32_t partitions_ = 0, first_partitions_ = 0, written_partitions_ = 0;
     std::size_t max_batch_bytes_ = limits::kDefaultBatchBytes;
     std::uint64_t created_tag_ = 0;

@@ -114,7 +114,7 @@ void ClientSession::on_tick() {
         wire.fail(Reason::success, MqttProblem::timeout, "the client has sent no CONNECT");
     } else if (is_overdue) {
         wire.fail(Reason::server_unavailable, MqttProblem::unavailable, "the client's session could not be stored");
-    } else if (!wire.has_socket() && wire.silent_ms() >= kLingerMs) {
+    } else if (!wire.has_socket() && wire.silent_ms() >= kLastPacketsMs) {
         wire.fail(Reason::success, MqttProblem::unavailable, "the last packets of a closed connection are dropped");
     } else if (phase_ == Phase::online && core_.terms.keep_alive_s != 0 && wire.has_socket() && can_be_heard &&
                wire.silent_ms() >= std::uint64_t{core_.terms.keep_alive_s} * 1500) {
@@ -145,6 +145,7 @@ Handling ClientSession::on_packet(const Packet& packet) {
     }
     if (const auto* subscribe = std::get_if<Subscribe>(&packet)) {
         // Behind the client's own publishes: it expects those that are retained as such, and the others not at all.
+        if (!intake_.is_idle()) core_.context().linger.hurry();
         if (!intake_.is_idle() && !core_.services.queues.is_any_down()) return core_.wait();
         SubscriptionSet& set = delivery().subscriptions();
         const Handling handling =

@@ -112,7 +112,10 @@ Handling PublishIntake::store(const Publish& publish, MappedTopic& topic, const 
     SessionServices& services = core_.services;
     Pending pending{{}, {}, publish.id, publish.qos};
     pending.is_staged = publish.qos == QoS::exactly_once && core_.is_persistent();
-    if (!pending_.empty() && pending.is_staged != is_staging_) return Handling::later;
+    if (!pending_.empty() && pending.is_staged != is_staging_) {
+        services.context.linger.hurry();
+        return Handling::later;
+    }
     if (pending.is_staged) {
         // Half of the budget stays for the other kind, which must go on while transactions cannot.
         if (services.context.memory.queued_bytes >= kMaxTotalQueuedBytes / 2 || core_.has_unstored())
@@ -159,9 +162,10 @@ Handling PublishIntake::enqueue(const Publish& publish, MappedTopic& topic, cons
 }
 
 bool PublishIntake::queue_record(PartitionQueue& queue, const RecordView& record, Pending& pending) {
-    pending.stored = core_.context().options.delivers_early
-                         ? queue_numbered(queue, queue.topic(), record, pending.retained.batch)
-                         : queue.add(record, core_.source, core_.task.number(), pending.retained.batch);
+    pending.stored =
+        core_.context().options.delivers_early
+            ? queue_numbered(queue, queue.topic(), record, pending.retained.batch)
+            : queue.add(record, core_.source, core_.task.number(), pending.retained.batch, queue.topic().sync_policy());
     return core_.source->note_name(as_text(record.key.value_or(ByteView())), pending.stored.batch);
 }
 
@@ -174,9 +178,10 @@ void PublishIntake::queue_retained(PartitionQueue& queue, PartitionQueue& copies
     const RetainedCopy copy(core_.may_retain(record) ? record : as_cleared(record), topic.name(), topic.id_tag(),
                             place);
     const bool follows_unstored = place.is_known() && queue_record(queue, record, pending);
-    pending.retained = follows_unstored ? core_.services.queues.add_behind(pending.stored, copies, copy.record(),
-                                                                           core_.source, core_.task.number())
-                                        : copies.add(copy.record(), core_.source, core_.task.number(), nullptr);
+    pending.retained = follows_unstored
+                           ? core_.services.queues.add_behind(pending.stored, copies, copy.record(), core_.source,
+                                                              core_.task.number(), topic.sync_policy().skips_sync)
+                           : copies.add(copy.record(), core_.source, core_.task.number(), nullptr, topic.sync_policy());
     if (!place.is_known()) queue_record(queue, record, pending);
 }
 
@@ -193,7 +198,7 @@ PublishTicket PublishIntake::queue_numbered(PartitionQueue& queue, const MappedT
     const bool may_be_early = message.may_be_early() && !is_first && !queue.is_down();
     for (const auto& [task, reader] : services.feeds.index().find(message.topic))
         reader->target().offer_queued(message, topic.name(), queue.partition(), may_be_early);
-    return queue.add(message.record, core_.source, core_.task.number(), after);
+    return queue.add(message.record, core_.source, core_.task.number(), after, topic.sync_policy());
 }
 
 Handling PublishIntake::relay_only(const RecordView& record) {
@@ -232,6 +237,7 @@ void PublishIntake::add_pending(Pending pending) {
         return;  // it needs no acknowledgement, and the one before it already stands for its batch
     }
     pending_.push_back(std::move(pending));
+    if (pending_.size() >= kReceiveMaximum) core_.context().linger.hurry();
 }
 
 void PublishIntake::on_staged_done(PacketId id, Reason reason) {

@@ -250,7 +250,7 @@ void SessionDelivery::on_tick() {
     next_checkpoint_ms_ =
         core_.context().now_ms() + kCheckpointMs * (1 + subscriptions_.size_bytes() / kCheckpointBytes);
     if (has_changed_ || reader->progress() >= stored_progress_ + kCheckpointRecords) {
-        core_.lease->write_soon();
+        core_.lease->write_soon(reader->sync_policy());
     }
 }
 

@@ -409,6 +409,12 @@ FeedReader::Offsets FeedReader::positions(const Offsets& floor) {
     return result;
 }
 
+SyncPolicy FeedReader::sync_policy() const {
+    SyncPolicy policy = attachments_.empty() ? SyncPolicy() : SyncPolicy::laxest();
+    for (const Attachment& each : attachments_) policy.restrict_to(each.feed->sync_policy());
+    return policy;
+}
+
 std::uint64_t FeedReader::progress() {
     std::uint64_t sum = 0;
     for (Attachment& each : attachments_) {

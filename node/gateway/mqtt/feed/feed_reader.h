@@ -90,6 +90,8 @@ class FeedReader {
     Offsets positions(const Offsets& floor);
     // The sum of those offsets.
     std::uint64_t progress();
+    // For a write of those offsets.
+    SyncPolicy sync_policy() const;
     bool has_passed(const TopicOffsets& offsets);
 
     // After a feed's generation has changed.

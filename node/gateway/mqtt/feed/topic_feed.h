@@ -34,6 +34,7 @@ class TopicFeed {
               ChunkCache& cache, OnLive on_live, std::function<void()> on_rewound);
 
     const std::string& name() const { return topic_.name(); }
+    SyncPolicy sync_policy() const { return topic_.sync_policy(); }
     bool is_deleted() const { return topic_.seen_id_tag() == 0U; }
     // Whether the topic is known, which all that follows requires, except request_ends(). A task may wait() for it.
     bool need();

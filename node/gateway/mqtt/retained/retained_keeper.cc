@@ -20,6 +20,7 @@ void RetainedKeeper::poll() {
     if (call_.is_pending() || !store_.tail().is_synced(read_back_) || !context_.is_due(retry_.due_ms())) return;
     BatchBuilder batch;
     bool has_copies = false;
+    skips_sync_ = true;
     if (logs_.is_ready() && logs_.is_keeper()) {
         if (!store_.uncopied().empty() && context_.is_due(next_copies_ms_)) add_copies(batch);
         has_copies = !batch.empty();
@@ -45,6 +46,7 @@ void RetainedKeeper::add_copies(BatchBuilder& batch) {
         if (store_.is_in_doubt(name) && !log.has_read_all_of(uncopied.due_ms)) continue;
         if (!batch.empty() && batch.size_bytes() + value.packed.size() > kKeeperBatchBytes) return;
         RetainedCopy(value.message().record, value.topic->name(), value.id_tag, value.place).add_to(batch);
+        skips_sync_ = skips_sync_ && value.topic->sync_policy().skips_sync;
     }
     next_copies_ms_ = context_.now_ms() + kCopiesEveryMs + store_.uncopied().size() / 100;
 }
@@ -67,6 +69,7 @@ void RetainedKeeper::add_checkpoints(BatchBuilder& batch) {
         } else if (store_.need() && batch.size_bytes() < kKeeperBatchBytes) {
             batch.add(context_.wall_ms(), as_bytes(std::string(kCheckpointKeyPrefix).append(name)),
                       encode_checkpoint(*next));
+            skips_sync_ = skips_sync_ && delay_ms != 0 && topic.mapped->sync_policy().skips_sync;
             behind_since_ms_.erase(name);
         }
     }
@@ -126,7 +129,8 @@ void RetainedKeeper::write(BatchBuilder& batch, bool has_copies) {
         retry_.on_success();
         read_back_ = store_.tail().request_sync();
     };
-    call_.start(request, on_reply, batch.finish());
+    call_.start(request, on_reply, batch.finish(),
+                {.skips_sync = skips_sync_, .linger_ms = context_.linger.left_ms(context_.now_ms())});
 }
 
 }  // namespace sedge::gateway::mqtt

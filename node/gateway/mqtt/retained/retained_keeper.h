@@ -35,6 +35,7 @@ class RetainedKeeper {
     std::uint64_t next_copies_ms_ = 0, next_checkpoints_ms_ = 0;
     std::uint32_t races_ = 0;  // lost in a row
     bool awaits_other_write_ = false;
+    bool skips_sync_ = false;  // of the batch at hand
 };
 
 }  // namespace sedge::gateway::mqtt

@@ -42,6 +42,7 @@ class ShareReader final : public EngineTask, private FeedTarget, private ShareSo
     bool is_owed(std::size_t slot) const;
     // Whether it has moved so far since the last cursors_of() that they should be stored again.
     bool has_moved(std::size_t slot);
+    SyncPolicy sync_policy() const { return reader_ ? reader_->sync_policy() : SyncPolicy(); }
     // At its oldest unacknowledged record.
     std::vector<TopicOffsets> cursors_of(std::size_t slot);
 

@@ -65,7 +65,7 @@ void ShareSlot::on_tick() {
     if (phase_ == Phase::draining) wake();
     if (phase_ != Phase::delivering || context_.now_ms() < due_ms_ || !reader_->has_moved(slot_)) return;
     due_ms_ = context_.now_ms() + kCheckpointMs;
-    lease_->write_soon();
+    lease_->write_soon(reader_->sync_policy());
 }
 
 // Stored cursors may be left over from an earlier share of the same name, so `since_` bounds them.

@@ -45,8 +45,8 @@ bool PartitionQueue::has_capacity() const {
 }
 
 PublishTicket PartitionQueue::add(const RecordView& record, const std::shared_ptr<PublishSource>& source,
-                                  TaskNumber waiter, const OutcomeRef& after) {
-    Entry& entry = entry_with_room(record);
+                                  TaskNumber waiter, const OutcomeRef& after, SyncPolicy policy) {
+    Entry& entry = entry_with_room(record, policy);
     if (!entry.outcome || entry.outcome->is_done) entry.outcome = std::make_shared<PublishOutcome>();
     RecordRun run = begin_run(source, entry.outcome, waiter);
     run.after = after;
@@ -55,18 +55,31 @@ PublishTicket PartitionQueue::add(const RecordView& record, const std::shared_pt
     return {entry.outcome, entry.outcome->records - 1};
 }
 
-void PartitionQueue::insert(const RecordView& record, RecordRun run) {
+void PartitionQueue::insert(const RecordView& record, RecordRun run, bool skips_sync) {
     is_down_ = false;  // so that the next poll strands this record too
-    append(entry_with_room(record), record, std::move(run));
+    append(entry_with_room(record, {0, skips_sync}), record, std::move(run));
 }
 
-PartitionQueue::Entry& PartitionQueue::entry_with_room(const RecordView& record) {
-    const std::size_t limit = std::min(topic_.max_batch_bytes(), kLargestSharedBatchBytes);
-    const QueuedBatch* last = batches_.empty() ? nullptr : &batches_.back().batch;
-    if (last == nullptr || !last->is_open() || batches_.back().first_sent_ms != kNeverMs ||
-        last->size_bytes() + batch_bytes_of(record) > limit)
-        batches_.push_back({QueuedBatch(context_.now_ms())});
-    return batches_.back();
+PartitionQueue::Entry& PartitionQueue::entry_with_room(const RecordView& record, SyncPolicy policy) {
+    const std::size_t limit = std::min(topic_.max_batch_bytes(), kLargestSharedBatchBytes),
+                      bytes = batch_bytes_of(record);
+    const bool lingers = context_.join_round(policy, holds_messages() ? bytes - kBatchHeaderBytes : 0) != 0;
+    const Entry* last = batches_.empty() ? nullptr : &batches_.back();
+    const bool has_room = last != nullptr && last->batch.is_open() && last->first_sent_ms == kNeverMs &&
+                          last->batch.size_bytes() + bytes <= limit;
+    if (last != nullptr && last->is_lingering && (!has_room || !lingers)) context_.linger.hurry();
+    if (!has_room || (lingers && !last->is_lingering))
+        batches_.push_back({.batch = QueuedBatch(context_.now_ms()), .is_lingering = lingers});
+    Entry& entry = batches_.back();
+    entry.may_linger = entry.may_linger && lingers;
+    entry.skips_sync = entry.skips_sync && policy.skips_sync;
+    return entry;
+}
+
+void PartitionQueue::on_round_closed() {
+    for (Entry& entry : batches_) {
+        if (std::exchange(entry.is_lingering, false)) entry.batch.begin_again(context_.now_ms());
+    }
 }
 
 void PartitionQueue::append(Entry& entry, const RecordView& record, RecordRun run) {
@@ -167,7 +180,7 @@ void PartitionQueue::take_moved(std::vector<Moved>& moved) {
 // --- Sending ---
 
 void PartitionQueue::poll() {
-    while (!batches_.empty()) {
+    while (!batches_.empty() && !batches_.front().is_lingering) {
         watch_for_outage();
         Entry& entry = batches_.front();
         // Close the batch also if it must wait: further records could keep it waiting for ever.
@@ -249,6 +262,18 @@ void PartitionQueue::add_headers(Entry& entry) {
     });
 }
 
+RequestStamp PartitionQueue::on_sending(Entry& entry, std::uint64_t needs) {
+    assert(!entry.is_lingering);
+    entry.first_sent_ms = std::min(entry.first_sent_ms, context_.now_ms());
+    last_sent_ms_ = context_.now_ms();
+    context_.has_sent_batch = true;
+    RequestStamp stamp;
+    stamp.fence = fence_.stamp(entry.valid_to, needs, is_unannounced(entry.batch));
+    stamp.linger_ms = entry.may_linger ? context_.linger.left_ms(context_.now_ms()) : std::uint16_t{0};
+    stamp.skips_sync = entry.skips_sync && !holds_messages();
+    return stamp;
+}
+
 // A batch that is out of place is sent only to learn whether it is stored.
 void PartitionQueue::send(Entry& entry, bool is_placed) {
     if (is_placed) entry.valid_to = placement_.read_to();
@@ -259,14 +284,10 @@ void PartitionQueue::send(Entry& entry, bool is_placed) {
     if (!writer_.may_be_stored() && (!is_placed || entry.valid_to < needs)) return;
     assert(writer_.may_be_stored() || entry.valid_to >= fence_.least());
     add_headers(entry);
-    entry.first_sent_ms = std::min(entry.first_sent_ms, context_.now_ms());
-    last_sent_ms_ = context_.now_ms();
-    context_.has_sent_batch = true;
-    RequestStamp stamp;
-    stamp.fence = fence_.stamp(entry.valid_to, needs, is_unannounced(entry.batch));
+    RequestStamp stamp = on_sending(entry, needs);
     if (!context_.are_writes_fenced()) {
         const std::uint64_t waited_ms = context_.now_ms() - entry.batch.begun_ms();
-        stamp.expires_ms = context_.now_ms() + std::clamp(waited_ms, kUnfencedMs, kLingerMs);
+        stamp.expires_ms = context_.now_ms() + std::clamp(waited_ms, kUnfencedMs, kLastPacketsMs);
     }
     writer_.send(
         topic_.name(), topic_.max_batch_bytes(), [this](const WriteOutcome& outcome) { on_outcome(outcome); }, stamp);
@@ -281,16 +302,13 @@ void PartitionQueue::send_ahead() {
     Entry& entry = *std::next(batches_.begin(), static_cast<std::ptrdiff_t>(sent));
     const auto is_usual = [](const RecordRun& run) { return !run.after && !(run.source && run.source->is_outdated()); };
     const std::uint64_t needs = needs_of(entry.batch);
-    if (is_down_ || !std::ranges::all_of(entry.batch.runs(), is_usual) || placement_.read_to() < needs) return;
+    if (is_down_ || entry.is_lingering || !std::ranges::all_of(entry.batch.runs(), is_usual) ||
+        placement_.read_to() < needs)
+        return;
     if (holds_messages() && !(placement_.may_write(topic_) && placement_.is_adopted())) return;
     add_headers(entry);
     entry.valid_to = placement_.read_to();
-    entry.first_sent_ms = std::min(entry.first_sent_ms, context_.now_ms());
-    last_sent_ms_ = context_.now_ms();
-    context_.has_sent_batch = true;
-    RequestStamp stamp;
-    stamp.fence = fence_.stamp(entry.valid_to, needs, is_unannounced(entry.batch));
-    writer_.send_ahead(topic_.name(), entry.batch.records(), stamp);
+    writer_.send_ahead(topic_.name(), entry.batch.records(), on_sending(entry, needs));
 }
 
 void PartitionQueue::on_outcome(const WriteOutcome& outcome) {

@@ -40,16 +40,18 @@ class PartitionQueue {
     // A task may wait() for it.
     bool has_capacity() const;
     // Copies the record, and wakes `waiter` at the outcome. The record is sent only when `after` is done, if it is
-    // given.
+    // given. The policy of a retained copy is that of its record.
     PublishTicket add(const RecordView& record, const std::shared_ptr<PublishSource>& source, TaskNumber waiter,
-                      const OutcomeRef& after);
+                      const OutcomeRef& after, SyncPolicy policy);
     // For kNumberHeader. They count up from a random number.
     std::uint64_t take_number();
 
     const MappedTopic& topic() const { return topic_; }
     std::uint32_t partition() const { return writer_.partition().value; }
     bool empty() const { return batches_.empty(); }
-    std::uint64_t oldest_batch_ms() const { return batches_.empty() ? kNeverMs : batches_.front().batch.begun_ms(); }
+    std::uint64_t oldest_batch_ms() const {
+        return batches_.empty() || batches_.front().is_lingering ? kNeverMs : batches_.front().batch.begun_ms();
+    }
     // The disk is full, or nothing has been stored for kOutageMs. OnStranded has got the records that were queued then.
     bool is_down() const { return is_down_; }
 
@@ -59,9 +61,10 @@ class PartitionQueue {
     // Whether take_moved() can take all records whose target is another partition.
     bool can_release_moved();
     void take_moved(std::vector<Moved>& moved);
-    // For a record from another queue's take_moved().
-    void insert(const RecordView& record, RecordRun run);
+    // For a record from another queue's take_moved(), or a copy that has waited for its record.
+    void insert(const RecordView& record, RecordRun run, bool skips_sync = false);
 
+    void on_round_closed();
     void poll();
 
   private:
@@ -75,9 +78,10 @@ class PartitionQueue {
         std::uint64_t mark = 0;         // see Placement::mark()
         std::uint64_t first_sent_ms = kNeverMs;
         bool lacks_relay_headers = false;
+        bool is_lingering = false, may_linger = true, skips_sync = true;
     };
 
-    Entry& entry_with_room(const RecordView& record);
+    Entry& entry_with_room(const RecordView& record, SyncPolicy policy);
     void append(Entry& entry, const RecordView& record, RecordRun run);
     void rewrite(Entry& entry, const QueuedBatch::Visitor& visit);
     bool holds_messages() const;
@@ -86,6 +90,7 @@ class PartitionQueue {
     bool may_send(const Entry& entry);
     void drop_outdated(Entry& entry);
     void add_headers(Entry& entry);
+    RequestStamp on_sending(Entry& entry, std::uint64_t needs);
     void send(Entry& entry, bool is_placed);
     void send_ahead();
     void watch_for_outage();

@@ -20,9 +20,10 @@ PartitionQueue& PublishQueues::queue_for(MappedTopic& topic, const RecordView& r
 }
 
 PublishTicket PublishQueues::add_behind(const PublishTicket& record, PartitionQueue& queue, const RecordView& copy,
-                                        const std::shared_ptr<PublishSource>& source, TaskNumber waiter) {
+                                        const std::shared_ptr<PublishSource>& source, TaskNumber waiter,
+                                        bool skips_sync) {
     auto group = std::ranges::find(waiting_, record.batch, &WaitingCopies::records);
-    if (group == waiting_.end()) group = waiting_.insert(group, {record.batch, &queue});
+    if (group == waiting_.end()) group = waiting_.insert(group, {record.batch, &queue, skips_sync});
     group->copies.push_back({record.position, pack_record(copy), begin_run(source, group->outcome, waiter)});
     context_.memory.queued_bytes += group->copies.back().packed.size();
     return {group->outcome, group->outcome->records - 1};
@@ -36,8 +37,8 @@ void PublishQueues::queue_waiting_copies() {
             if (const Reason reason = PublishTicket{group.records, each.position}.reason(); is_failure(reason)) {
                 each.run.settle(1, reason, context_.tasks);
             } else {
-                group.queue->insert(as_retained(unpack_record(each.packed).value_or(RecordView())),
-                                    std::move(each.run));
+                group.queue->insert(as_retained(unpack_record(each.packed).value_or(RecordView())), std::move(each.run),
+                                    group.skips_sync);
             }
         }
         return true;
@@ -91,6 +92,11 @@ void PublishQueues::requeue(PartitionQueue::Moved& moved) {
 }
 
 void PublishQueues::poll() {
+    if (context_.is_stopping) context_.linger.hurry();
+    if (context_.is_due(context_.linger.due_ms())) {
+        context_.linger.close();
+        for (auto& [place, queue] : queues_) queue.on_round_closed();
+    }
     for (auto& [place, queue] : queues_) queue.poll();
 }
 

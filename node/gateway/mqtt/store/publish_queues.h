@@ -29,7 +29,7 @@ class PublishQueues {
     PartitionQueue& queue_for(MappedTopic& topic, const RecordView& record);
     // Like PartitionQueue::add(), but the copy joins the queue only when its record is stored, and holds up no other.
     PublishTicket add_behind(const PublishTicket& record, PartitionQueue& queue, const RecordView& copy,
-                             const std::shared_ptr<PublishSource>& source, TaskNumber waiter);
+                             const std::shared_ptr<PublishSource>& source, TaskNumber waiter, bool skips_sync);
     bool empty() const;
     bool is_any_down() const;
     bool holds_relayed() const;
@@ -49,6 +49,7 @@ class PublishQueues {
     struct WaitingCopies {
         OutcomeRef records;
         PartitionQueue* queue = nullptr;
+        bool skips_sync = false;
         std::shared_ptr<PublishOutcome> outcome = std::make_shared<PublishOutcome>();
         std::vector<WaitingCopy> copies{};
     };

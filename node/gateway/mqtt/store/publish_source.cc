@@ -74,6 +74,7 @@ bool PublishSources::has_unstored(std::string_view id) {
     const auto found = sources_.find(id);
     if (found == sources_.end() || found->second->unstored_ == 0) return false;
     found->second->is_awaited_ = true;
+    context_.linger.hurry();
     return true;
 }
 
@@ -97,6 +98,7 @@ bool PublishSources::is_connected_under(std::string_view id, SessionBallot ballo
 
 // The claim itself may lie anywhere behind the last confirmed position.
 void PublishSources::outdate(Sources::iterator source) {
+    if (source->second->unstored_ != 0) context_.linger.hurry();  // before the new holder raises the floor
     source->second->valid_to_ = table_.tail().confirmed_position();
     if (source->second->is_awaited_) context_.tasks.wake_waiting();
     sources_.erase(source);

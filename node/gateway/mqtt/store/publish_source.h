@@ -78,7 +78,8 @@ class PublishSources {
                                        std::shared_ptr<const UserRights> rights);
     // This node has taken a lease on the session.
     void on_lease(std::string_view id, SessionBallot ballot);
-    // Whether records of the session are queued that no other node's claim has outdated. A task may wait() for it.
+    // Whether records of the session are queued that no other node's claim has outdated. They linger no more, and a
+    // task may wait() for them.
     bool has_unstored(std::string_view id);
 
   private:

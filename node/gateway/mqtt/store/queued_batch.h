@@ -65,6 +65,8 @@ class QueuedBatch {
     bool empty() const { return runs_.empty(); }
     std::size_t size_bytes() const { return size_bytes_; }
     std::uint64_t begun_ms() const { return begun_ms_; }
+    // The time for which a batch has lingered is no sign of an outage.
+    void begin_again(std::uint64_t now_ms) { begun_ms_ = now_ms; }
     const std::vector<RecordRun>& runs() const { return runs_; }
 
     // These two require is_open().

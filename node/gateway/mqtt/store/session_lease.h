@@ -67,8 +67,9 @@ class SessionLease : public std::enable_shared_from_this<SessionLease> {
 
     // Returns the version to wait for. A state is taken from the holder when the write starts.
     std::uint32_t write(Content content);
-    // Writes the state together with the node's next other write, or after kSharedSyncWaitMs.
-    void write_soon();
+    // Writes the state together with the node's next other write, or after kSharedSyncWaitMs or a round of `linger`.
+    // Only its positions in topics of this policy have changed.
+    void write_soon(SyncPolicy policy);
     void stage(StagedMessage message);
     // Whether that version, or a later one, is stored.
     bool has_stored(std::uint32_t version) const { return static_cast<std::int32_t>(stored_ - version) >= 0; }
@@ -102,6 +103,7 @@ class SessionLease : public std::enable_shared_from_this<SessionLease> {
     Content content_ = Content::claim;
     bool is_listed_ = false;
     bool is_deferred_ = false;
+    bool may_linger_ = false, skips_sync_ = false;  // of all that is not stored yet
     bool was_written_ = false;
     bool is_fenced_ = false;
 };

@@ -21,17 +21,25 @@ SessionLease::SessionLease(SessionWriter& writer, LeaseHolder& holder, std::stri
 
 std::uint32_t SessionLease::write(Content content) {
     content_ = content;
-    is_deferred_ = false;
+    is_deferred_ = may_linger_ = skips_sync_ = false;
     was_written_ = true;
     wanted_ = taken_ + 1;
     writer_.enlist(*this);
     return wanted_;
 }
 
-void SessionLease::write_soon() {
+void SessionLease::write_soon(SyncPolicy policy) {
     if (is_deferred_) return;
     is_deferred_ = true;
-    if (writer_.deferred_.empty()) writer_.deferred_until_ms_ = writer_.context_.now_ms() + kSharedSyncWaitMs;
+    const LingerRound::Number round = writer_.context_.join_round(policy, 0);
+    may_linger_ = is_settled();
+    skips_sync_ = policy.skips_sync && (is_settled() || skips_sync_);
+    if (round != 0) {
+        writer_.deferred_round_ = round;
+    } else {
+        writer_.deferred_until_ms_ =
+            std::min(writer_.deferred_until_ms_, writer_.context_.now_ms() + kSharedSyncWaitMs);
+    }
     writer_.deferred_.push_back(shared_from_this());
 }
 
@@ -154,11 +162,18 @@ void SessionWriter::poll() {
 }
 
 void SessionWriter::enlist_deferred() {
-    if (!context_.has_sent_batch && listed_.empty() && !context_.is_due(deferred_until_ms_)) return;
+    const bool has_lingered = deferred_round_ != 0 && !context_.linger.is_open(deferred_round_);
+    if (!context_.has_sent_batch && listed_.empty() && !has_lingered && !context_.is_due(deferred_until_ms_)) return;
     for (const std::shared_ptr<SessionLease>& lease : deferred_) {
-        if (lease->is_deferred_ && !lease->is_fenced_) lease->write(SessionLease::Content::state);
+        if (!lease->is_deferred_ || lease->is_fenced_) continue;
+        const bool may_linger = lease->may_linger_, skips_sync = lease->skips_sync_;
+        lease->write(SessionLease::Content::state);
+        lease->may_linger_ = may_linger;
+        lease->skips_sync_ = skips_sync;
     }
     deferred_.clear();
+    deferred_until_ms_ = kNeverMs;
+    deferred_round_ = 0;
 }
 
 void SessionWriter::redirect_staged(SessionLease& lease) {
@@ -222,6 +237,13 @@ void SessionWriter::send_plain(Buffer batch) {
     request.partition = PartitionIndex{};
     RequestStamp stamp;
     stamp.fence = fence_.stamp(table_.tail().confirmed_position(), round_->stamp().fence.needs);
+    const auto do_all = [this](bool SessionLease::*flag) {
+        return !round_->has_takeover() &&
+               std::ranges::all_of(round_->members(), [flag](const auto& each) { return *each.lease.*flag; });
+    };
+    stamp.skips_sync = do_all(&SessionLease::skips_sync_);
+    stamp.linger_ms =
+        do_all(&SessionLease::may_linger_) ? context_.linger.left_ms(context_.now_ms()) : std::uint16_t{0};
     const auto on_reply = [this](const Reply& reply) {
         context_.read_clock();
         if (const ErrorResponse* error = reply.error()) {

@@ -87,7 +87,8 @@ class SessionWriter {
     std::map<std::string_view, SessionLease*> leases_;
     std::vector<std::shared_ptr<SessionLease>> listed_;    // those with something to write
     std::vector<std::shared_ptr<SessionLease>> deferred_;  // see write_soon()
-    std::uint64_t deferred_until_ms_ = 0;
+    std::uint64_t deferred_until_ms_ = kNeverMs;
+    LingerRound::Number deferred_round_ = 0;
     std::optional<WriteRound> round_;
     Step step_ = Step::produce;
     std::uint64_t round_offset_ = 0, round_layout_ = 0;
