@@ -14,7 +14,7 @@ namespace sedge {
 
 namespace limits {
 inline constexpr std::size_t kMaxWatchedTopics = 32;
-inline constexpr std::uint32_t kMaxWatchWaitMs = 600'000;
+inline constexpr std::uint32_t kMaxWatchWaitMs = 3'600'000;
 inline constexpr std::size_t kMaxDigestBuckets = 1'024;
 }  // namespace limits
 

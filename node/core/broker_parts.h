@@ -202,7 +202,7 @@ struct Broker::Parts {
 
     // --- Links to other meshes ---
     Links links{context, responder, writes, cluster, voters, users, forwarder, sent, own_requests};
-    TopicWatches watches{context, responder, cluster, authorizer, describer};
+    TopicWatches watches{context, responder, cluster, authorizer, describer, fetch_many};
     KeyDigests digests{options, responder, authorizer, own_requests};
     Invitations invitations{context, responder, writes,       cluster,
                             voters,  users,     user_service, {mqtt_rules, links.directory(), own_requests}};

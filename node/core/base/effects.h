@@ -37,6 +37,7 @@ struct Send {
     Buffer header;
     std::vector<SharedBytes> body;
     std::size_t reply_bytes = 0;  // what the core has counted for it; 0: nothing to report back
+    std::uint32_t quiet_ms = 0;   // if not 0: the client tests its connection this often, so TCP need not
 };
 
 // Read records that are no longer in memory. Answered by Broker::on_read.

@@ -29,7 +29,6 @@ void Flow::on_disconnect() {
     was_away_ = route_.is_pull();
     reader_.cancel_all();
     writer_.cancel_all();
-    watch_.on_disconnect();
     deleted_.on_disconnect();
     for (auto& [name, topic] : topics_) topic.on_disconnect();
     backlog_priority_.reset();
@@ -57,8 +56,11 @@ void Flow::survey(Moment& moment, bool is_connected, std::size_t other_partition
 
     const std::uint64_t far_ms = 2 * route_.tuning.keep_alive_ms * std::max<std::size_t>(topics_.size(), 1);
     const std::uint64_t local_ms = route_.tuning.survey_ms * (1 + topics_.size() / kLocalTopicsPerSurvey);
-    const auto periods = route_.is_pull() ? TopicCopy::Periods{far_ms, kSurveysPerTargetLook * local_ms}
-                                          : TopicCopy::Periods{local_ms, kFarLooksPerTargetLook * far_ms};
+    const auto periods =
+        route_.is_pull()
+            ? TopicCopy::Periods{far_ms, kSurveysPerTargetLook * local_ms}
+            : TopicCopy::Periods{local_ms, std::max(kFarLooksPerTargetLook * far_ms,
+                                                    route_.receiver.is_watched ? route_.tuning.audit_ms : 0)};
     std::size_t requests = 0;
     for (const auto& [name, topic] : topics_) requests += topic.pending_requests();
     copies_.clear();
@@ -118,10 +120,9 @@ void Flow::adopt(std::uint64_t now_ms, const std::vector<ListedTopic>& listed, s
         }
         topics_.try_emplace(info.name, route_, info, older).first->second.on_listed(info);
     }
-    std::vector<std::string> targets;
-    targets.reserve(topics_.size());
-    for (const auto& [name, topic] : topics_) targets.push_back(topic.pair().target);
-    watch_.set_targets(std::move(targets));
+    targets_.clear();
+    for (const auto& [name, topic] : topics_)
+        if (check_topic_name(topic.pair().target).ok()) targets_.push_back(topic.pair().target);
     // A pushed topic that is missing is simply not there yet. At the far side the cause may be a permission.
     for (const std::string& name : survey_.patterns()) {
         if (!route_.is_pull() || is_topic_pattern(name) || find(name) != nullptr) continue;
@@ -146,9 +147,6 @@ std::size_t Flow::partition_count() const {
 
 void Flow::copy(Moment& moment, std::optional<std::uint32_t> rival_priority) {
     pacer_.set_outranked(rival_priority && rival_priority > find_backlog_priority(moment));
-    if (watch_.poll(moment)) {
-        for (auto& [name, topic] : topics_) topic.doubt_target();
-    }
     writer_.poll(moment, copies_);
     reader_.poll(moment, copies_, find_backlog_priority(moment).value_or(0));
     // A link that waits for its rate limit leaves the line to the others.

@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "node/gateway/link/deleted_sources.h"
-#include "node/gateway/link/receiver_watch.h"
 #include "node/gateway/link/receiver_writer.h"
 #include "node/gateway/link/source_reader.h"
 #include "node/gateway/link/topic_copy.h"
@@ -31,6 +30,11 @@ class Flow {
     void copy(Moment& moment, std::optional<std::uint32_t> rival_priority);
     void on_connect(std::uint64_t round_trip_ms) { pacer_.restart(round_trip_ms); }
     void on_disconnect();
+    // A TopicWatch has seen a change.
+    void doubt_sources() { survey_.hurry(); }
+    void doubt_targets() {
+        for (auto& [name, topic] : topics_) topic.doubt_target();
+    }
     // The far side is another mesh than before.
     void forget_topics();
 
@@ -42,6 +46,7 @@ class Flow {
     const TopicPair* find_pair(std::uint64_t source, PartitionIndex partition) const;
     const LinkRoute& route() const { return route_; }
     const std::map<std::string, TopicCopy>& topics() const { return topics_; }
+    const std::vector<std::string>& targets() const { return targets_; }
     std::size_t partition_count() const;
     std::uint64_t buffered_bytes() const;
     std::uint64_t oversize_bytes() const { return writer_.oversize_bytes(); }
@@ -72,7 +77,7 @@ class Flow {
     PartitionCopies copies_;                     // of all topics
     SourceReader reader_;
     ReceiverWriter writer_;
-    ReceiverWatch watch_{route_};
+    std::vector<std::string> targets_;
     std::optional<std::uint32_t> backlog_priority_;
 };
 

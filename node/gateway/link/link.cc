@@ -51,6 +51,7 @@ void Link::poll(Moment& moment, const Backlogs& rivals, const All& all) {
     else
         uplink_.receive(moment, local_.mesh_id);
     follow_connection();
+    if (is_connected_) watch_topics(moment);
     std::uint64_t oversize_bytes = 0;
     bool is_clogged = false;
     for (std::size_t i = 0; i < flows_.size(); ++i) {
@@ -95,7 +96,10 @@ bool Link::knows_own_mesh(Moment& moment) {
 void Link::follow_connection() {
     if (is_connected_ == uplink_.is_ready()) return;
     is_connected_ = uplink_.is_ready();
-    if (!is_connected_) values_.on_disconnect();
+    if (!is_connected_) {
+        values_.on_disconnect();
+        far_watch_.on_disconnect();
+    }
     const bool is_other_mesh = !far_.mesh_id.empty() && far_.mesh_id != uplink_.far_mesh();
     far_.mesh_id = uplink_.far_mesh();
     far_.is_release_0_2 = uplink_.is_release_0_2();
@@ -104,6 +108,15 @@ void Link::follow_connection() {
         if (is_other_mesh) flow->forget_topics();
         is_connected_ ? flow->on_connect(uplink_.round_trip_ms()) : flow->on_disconnect();
     }
+}
+
+void Link::watch_topics(Moment& moment) {
+    auto& [push, pull] = flows_;
+    const std::vector<std::string> none;
+    if (pull && local_watch_.poll(moment, pull->targets(), none)) pull->doubt_targets();
+    if (!far_watch_.poll(moment, push ? push->targets() : none, definition_.pull)) return;
+    if (push) push->doubt_targets();
+    if (pull) pull->doubt_sources();
 }
 
 bool Link::is_key_limited() const {

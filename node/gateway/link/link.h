@@ -10,6 +10,7 @@
 #include "node/gateway/link/far_system.h"
 #include "node/gateway/link/flow.h"
 #include "node/gateway/link/link_notes.h"
+#include "node/gateway/link/topic_watch.h"
 #include "node/gateway/link/uplink.h"
 #include "node/gateway/link/values/value_checks.h"
 
@@ -43,6 +44,7 @@ class Link {
 
     bool knows_own_mesh(Moment& moment);
     void follow_connection();
+    void watch_topics(Moment& moment);
     void take_notes(Moment& moment);
     bool is_key_limited() const;
     CursorRivals cursor_rivals(const All& all) const;
@@ -55,6 +57,7 @@ class Link {
     std::unique_ptr<FarSystem> system_;  // null if the far side is a mesh
     Uplink uplink_;
     MeshEnd local_, far_;
+    TopicWatch local_watch_{definition_, tuning_, local_}, far_watch_{definition_, tuning_, far_};
     RequestChannel::Call hello_;
     Trouble hello_trouble_;
     bool is_connected_ = false;

@@ -21,6 +21,7 @@ struct MeshEnd {
     std::string mesh_id{};  // empty until the mesh has responded
     // Its partitions do not tell their history, and repeat their epochs after a disk was put back.
     bool is_release_0_2 = false;
+    bool is_watched = false;  // a TopicWatch tells of its changes
 };
 
 // A link that an earlier release has made tests its line twice as often as a new one.

@@ -192,8 +192,13 @@ void SourceReader::watch(Moment& moment, const PartitionCopies& idle, std::size_
         const bool is_last = watch_deadlines_ms_.size() + 1 == kMaxWatches;
         const auto end =
             is_last ? idle.end() : std::ranges::next(first, static_cast<std::ptrdiff_t>(group_size), idle.end());
+        // A far mesh keeps such a poll for as long as it is watched. Half of the polls stay short, so that they can
+        // regroup.
+        const bool may_last =
+            route_.is_pull() && route_.source.is_watched && watch_deadlines_ms_.size() < kMaxWatches / 2;
         const std::uint64_t deadline_ms =
-            std::min(period_start_ms + period_ms, is_last ? now_ms + kBriefWatchMs : kNeverMs);
+            may_last ? now_ms + std::max(period_ms, route_.tuning.audit_ms)
+                     : std::min(period_start_ms + period_ms, is_last ? now_ms + kBriefWatchMs : kNeverMs);
         watch_deadlines_ms_.insert(deadline_ms);
         start({Kind::watch, max_bytes, now_ms, deadline_ms, {std::exchange(first, end), end}});
     }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "schema/topics/topic_pattern.h"
+#include "schema/util/next_multiple.h"
 
 namespace sedge::gateway::link {
 namespace {
@@ -27,10 +28,15 @@ std::optional<std::vector<ListedTopic>> TopicSurvey::poll(Moment& moment) {
         topics = std::exchange(found_, {});
         std::ranges::sort(*topics, {}, &ListedTopic::name);
         pause_ms_ = std::min(std::max(2 * pause_ms_, shortest_ms), longest_ms);
-        moment.wake_at(finished_ms_ + shortest_ms);  // the caller may hurry
+        moment.wake_at(moment.now_ms());  // the caller may hurry
     }
-    const std::uint64_t due_ms = finished_ms_ == 0 ? 0 : finished_ms_ + std::max(pause_ms_, shortest_ms);
+    const bool can_rest = route_.is_pull() && route_.source.is_watched && !is_wanted_ && !trouble_.is_failing();
+    const std::uint64_t pause_ms = std::max({pause_ms_, shortest_ms, can_rest ? route_.tuning.audit_ms : 0});
+    const std::uint64_t due_ms = finished_ms_ == 0  ? 0
+                                 : route_.is_pull() ? finished_ms_ + pause_ms
+                                                    : next_multiple(finished_ms_, pause_ms);
     if (!call_.is_pending() && moment.has_reached(std::max(due_ms, trouble_.due_ms()))) {
+        is_wanted_ = false;
         found_.clear();
         after_.clear();
         listed_bytes_ = listed_topics_ = kept_epochs_ = 0;

@@ -1,6 +1,7 @@
 // Lists the source's topics that a link copies, again and again. Pure.
 //
-// A list from the far mesh costs traffic, so the pause grows while nothing changes, and with the size of the list.
+// A list from the far mesh costs traffic, so the pause grows while nothing changes, and with the size of the list. A
+// far mesh that is watched is listed only after a change, and at the audit.
 #pragma once
 
 #include <cstdint>
@@ -26,7 +27,10 @@ class TopicSurvey {
     // The matching topics by name, once after each complete survey.
     std::optional<std::vector<ListedTopic>> poll(Moment& moment);
     // The next survey follows soon.
-    void hurry() { pause_ms_ = 0; }
+    void hurry() {
+        pause_ms_ = 0;
+        is_wanted_ = true;
+    }
     void cancel();
 
     const std::vector<std::string>& patterns() const { return route_.is_pull() ? route_.link.pull : route_.link.push; }
@@ -44,6 +48,7 @@ class TopicSurvey {
     std::string after_;
     std::size_t listed_topics_ = 0, kept_epochs_ = 0;
     bool is_complete_ = false;
+    bool is_wanted_ = true;           // since the last one began
     std::uint64_t listed_bytes_ = 0;  // an estimate
     std::uint64_t finished_ms_ = 0, pause_ms_ = 0;
 };

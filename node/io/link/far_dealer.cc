@@ -13,8 +13,8 @@ constexpr int kFarEvents = ZMQ_EVENT_HANDSHAKE_SUCCEEDED | ZMQ_EVENT_HANDSHAKE_F
 constexpr int kZapTemporaryFailure = 500;
 // A header, and batches that may exceed the fetch's limit by one.
 constexpr std::uint64_t kMostFarResponseBytes = 3 * std::uint64_t{limits::kMaxFrameBytes};
-// The link engine tests an idle connection more often than this, so TCP's probes cost a metered line nothing.
-constexpr int kFarKeepaliveIdleS = 120;
+// The link engine tests an idle connection itself, so TCP's probes begin as late as Linux allows.
+constexpr int kFarKeepaliveIdleS = 32'767;
 
 GatedSocketOptions far_dealer_options() {
     GatedSocketOptions options;

@@ -122,6 +122,7 @@ bool ClientListener::send_routing_id(std::string_view routing_id) {
 bool ClientListener::send_frames(std::span<const std::string_view> address, Send& answer,
                                  const std::shared_ptr<void>& receipt) {
     if (!send_routing_id(address.front())) return false;
+    if (answer.quiet_ms != 0) router_.expect_silence(address.front(), answer.quiet_ms);
     // From here on the ROUTER takes the frames without waiting.
     for (const std::string_view frame : address.subspan(1)) {
         // Headers and batches are longer.

@@ -183,6 +183,11 @@ void ListeningSocket::disconnect_if_not_reading(std::string_view routing_id) {
     if (connection != nullptr) gate().cut_off_if_not_reading(connection->connection);
 }
 
+void ListeningSocket::expect_silence(std::string_view routing_id, std::uint32_t silence_ms) {
+    const auto* const connection = connections_.find(connection_named(routing_id));
+    if (connection != nullptr) gate().expect_silence(connection->connection, silence_ms);
+}
+
 std::string ListeningSocket::address_of(std::string_view routing_id) {
     const auto* const connection = connections_.find(connection_named(routing_id));
     return connection == nullptr ? "" : connection->address;

@@ -66,6 +66,8 @@ class ListeningSocket : public GatedSocket {
     void widen_for(std::string_view routing_id);
     // For a ROUTER: see Gate::cut_off_if_not_reading().
     void disconnect_if_not_reading(std::string_view routing_id);
+    // For a ROUTER: see Gate::expect_silence().
+    void expect_silence(std::string_view routing_id, std::uint32_t silence_ms);
     // For a ROUTER: the peer's address, for the log; empty if the connection has closed.
     std::string address_of(std::string_view routing_id);
 

@@ -57,6 +57,11 @@ void FetchManyService::on_request(Now now, const ConnectionId& from, std::uint64
     parts_ += gathering.parts.size();
     gathering.max_bytes = GatheredFetch::bytes_to_read(request);
     gathering.deadline_ms = now.monotonic_ms + std::min(request.max_wait_ms, limits::kMaxFetchWaitMs);
+    if (request.max_wait_ms > limits::kMaxFetchWaitMs) {
+        FetchManyRequest rest = request;
+        rest.max_wait_ms -= limits::kMaxFetchWaitMs;
+        encode_request(correlation_id, rest, gathering.sequel);
+    }
 
     if (from.is_client()) {
         gathering.parts.set_permitted(
@@ -64,7 +69,10 @@ void FetchManyService::on_request(Now now, const ConnectionId& from, std::uint64
     }
     authorize(gathering);
     distribute(now, gathering, request.direct_label);
-    if (survey(now, gathering) || lifecycle_.is_shutting_down()) gathering.deadline_ms = now.monotonic_ms;
+    if (survey(now, gathering) || lifecycle_.is_shutting_down()) {
+        gathering.deadline_ms = now.monotonic_ms;
+        gathering.sequel.clear();
+    }
     ask_leaders(now, gathering);
     if (gathering.deadline_ms > now.monotonic_ms && !gathering.must_respond) return watch(now, gathering);
     end_wait(now, gathering);
@@ -218,7 +226,7 @@ void FetchManyService::advance(Now now, Gathering& gathering) {
             on_leader_response(gathering, remote, ErrorResponse{stopping(options_), {}, {}, {}}, {});
     }
     if (gathering.reading.empty() && std::ranges::all_of(gathering.remote, &RemoteParts::is_answered))
-        respond(gathering);
+        finish(now, gathering);
 }
 
 void FetchManyService::read_within_share(Now now, Gathering& gathering) {
@@ -316,7 +324,7 @@ void FetchManyService::reject(Gathering& gathering, Place place, Status status) 
                       std::move(status));
 }
 
-void FetchManyService::respond(Gathering& gathering) {
+void FetchManyService::finish(Now now, Gathering& gathering) {
     authorize(gathering);
     const ConnectionId& from = gathering.from;
     const auto client = clients_.find(from);
@@ -327,7 +335,18 @@ void FetchManyService::respond(Gathering& gathering) {
     if (client->second.requests.empty()) clients_.erase(client);
     responder_.accounts().on_taken(from, gathering.charged_bytes);
     responder_.accounts().end_wait(from);
+    const bool waits_on = !gathering.sequel.empty() && watchers_.contains(from) &&
+                          now.monotonic_ms + kRouteCheckMs >= gathering.deadline_ms &&
+                          gathering.parts.batch_bytes() == 0 && !gathering.parts.has_errors();
+    if (!waits_on) respond(gathering);
+    marked_.erase(gathering.number);
+    const auto ended = gatherings_.extract(gathering.number);
+    if (!waits_on) return;
+    const Request sequel = std::get<Request>(decode_request(ended.mapped().sequel));
+    on_request(now, ended.mapped().from, sequel.correlation_id, std::get<FetchManyRequest>(sequel.body));
+}
 
+void FetchManyService::respond(Gathering& gathering) {
     if (const std::string_view receiver = gathering.parts.receiver(); !receiver.empty()) {
         for (Place place = 0, end = static_cast<Place>(gathering.parts.size()); place < end; ++place) {
             const Status status =
@@ -336,12 +355,9 @@ void FetchManyService::respond(Gathering& gathering) {
         }
     }
     GatheredFetch::Assembled assembled = gathering.parts.assemble(gathering.max_bytes, random_, cut_work_bytes_);
-    Send send = Responder::encode(from, gathering.correlation_id, std::move(assembled.response));
+    Send send = Responder::encode(gathering.from, gathering.correlation_id, std::move(assembled.response));
     send.body = std::move(assembled.body);
     responder_.deliver(std::move(send));
-    const std::uint64_t number = gathering.number;
-    marked_.erase(number);
-    gatherings_.erase(number);
 }
 
 }  // namespace sedge::node

@@ -49,6 +49,10 @@ class FetchManyService final : public PartListener, public HighWatermarkListener
     void on_topic_deleted(Topic& topic) override;
     void on_revoked(const std::set<Principal>& principals);
     void begin_shutdown();
+    // A client may wait for longer than kMaxFetchWaitMs while it has a watch_topics, which shows that it is still
+    // there.
+    void begin_watch(const ConnectionId& client) { watchers_.insert(client); }
+    void end_watch(const ConnectionId& client) { watchers_.erase(watchers_.find(client)); }
 
     std::size_t waiting_fetches() const { return gatherings_.size(); }
 
@@ -79,6 +83,7 @@ class FetchManyService final : public PartListener, public HighWatermarkListener
         std::size_t read_bytes = 0;
         std::size_t largest_batch_bytes = 0;
         std::size_t charged_bytes = 0;
+        Buffer sequel{};  // the request for the time behind the deadline, if it has asked for more
     };
     struct Client {
         std::set<std::uint64_t> requests;
@@ -102,6 +107,7 @@ class FetchManyService final : public PartListener, public HighWatermarkListener
     bool authorize(Gathering& gathering);
     void reject(Gathering& gathering, Place place, Status status);
     void force_response(std::uint64_t number);
+    void finish(Now now, Gathering& gathering);
     void respond(Gathering& gathering);
 
     const BrokerOptions& options_;
@@ -117,6 +123,7 @@ class FetchManyService final : public PartListener, public HighWatermarkListener
     Random random_;
     std::map<std::uint64_t, Gathering> gatherings_;  // by PartId::request
     std::map<ConnectionId, Client> clients_;
+    std::multiset<ConnectionId> watchers_;
     std::size_t parts_ = 0;
     std::size_t cut_work_bytes_ = 0;  // in this loop iteration
     std::uint64_t next_number_ = 1;

@@ -158,7 +158,9 @@ void MqttConnection::on_connack(const mqtt::Connack& connack) {
               terms_.version == mqtt::Version::v5 && properties.subscription_ids_available != 0 &&
                   context_.link.remote.profile.empty()};
     const std::uint64_t keep_alive_s = properties.server_keep_alive_s.value_or(0);
-    ping_every_ms_ = (keep_alive_s == 0 ? keep_alive_s_ : keep_alive_s) * 1'000 / 2;
+    ping_every_ms_ = (keep_alive_s == 0 ? keep_alive_s_ : keep_alive_s) * 1'000;
+    // A keep-alive that the operator has chosen costs one exchange.
+    ping_every_ms_ -= ping_every_ms_ / (context_.link.keep_alive_ms != 0 ? 16 : 2);
     accepted_keep_alive_s_ = keep_alive_s_;
     is_open_ = true;
 }

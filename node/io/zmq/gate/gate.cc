@@ -102,6 +102,10 @@ void Gate::cut_off_if_not_reading(ConnectionNumber connection) {
     network_.post([port = port_, connection] { port->cut_off_if_not_reading(connection); });
 }
 
+void Gate::expect_silence(ConnectionNumber connection, std::uint32_t silence_ms) {
+    network_.post([port = port_, connection, silence_ms] { port->expect_silence(connection, silence_ms); });
+}
+
 void Gate::hang_up(ConnectionNumber connection) {
     network_.post([port = port_, connection] { port->hang_up(connection); });
 }

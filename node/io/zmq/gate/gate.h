@@ -71,6 +71,8 @@ class Gate {
     // Counts or disconnects the peers whose machines have answered no packet for 30 s. Unlike TCP's own time-out, this
     // spares a peer that only does not read.
     void find_silent(bool cuts_off);
+    // TCP's keepalive begins so much later.
+    void expect_silence(ConnectionNumber connection, std::uint32_t silence_ms);
     // Like cut_off(), but it is not counted as a broken limit.
     void hang_up(ConnectionNumber connection);
     // GateOptions::max_unsent_bytes no longer applies to the connection.

@@ -68,6 +68,7 @@ class GateConnection : public std::enable_shared_from_this<GateConnection> {
     // Tells the peer that nothing more will come. Its input is still read.
     void shut_down_outer();
     void cork_outer();
+    void set_options(const TcpOptions& tcp) { set_tcp_options(outer_, tcp); }
     bool is_silent();
     // Does nothing while other output is under way.
     void send_pong();

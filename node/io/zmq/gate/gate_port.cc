@@ -132,6 +132,12 @@ void GatePort::on_subscriptions(ConnectionNumber number, std::uint64_t frames) {
         found->second.connection->on_subscriptions(frames);
 }
 
+void GatePort::expect_silence(ConnectionNumber number, std::uint32_t silence_ms) {
+    TcpOptions tcp = options_.tcp;
+    tcp.keepalive_idle_s += static_cast<int>(silence_ms / 1000);
+    if (const auto found = entries_.find(number); found != entries_.end()) found->second.connection->set_options(tcp);
+}
+
 void GatePort::hang_up(ConnectionNumber number) {
     const auto found = entries_.find(number);
     if (found != entries_.end() && !std::exchange(found->second.is_cut_off, true)) found->second.connection->cut_off();

@@ -40,6 +40,7 @@ class GatePort final : public GateConnection::Owner, public std::enable_shared_f
     // These ignore a connection that has closed.
     void cut_off(ConnectionNumber number, std::string_view reason);
     void cut_off_if_not_reading(ConnectionNumber number);
+    void expect_silence(ConnectionNumber number, std::uint32_t silence_ms);
     void hang_up(ConnectionNumber number);
     void exempt(ConnectionNumber number);
     void on_lookalike_sent(ConnectionNumber number);
