@@ -68,6 +68,7 @@ struct LinkMemory {
     std::optional<std::vector<CopiedRange>> push_starts{}, pull_starts{};
     std::string far_id{};                  // of the far side, if another link may lead there too
     std::vector<DeletedSource> deleted{};  // oldest first. Responses do not have it.
+    std::uint64_t resumes = 0;             // rises when a link that is not paused is resumed. Responses do not have it.
     bool operator==(const LinkMemory&) const = default;
 };
 

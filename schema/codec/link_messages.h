@@ -53,7 +53,8 @@ inline constexpr auto kFields<LinkMemory> = Table{optional("mesh_id", &LinkMemor
                                                   optional("push_starts", &LinkMemory::push_starts),
                                                   optional("pull_starts", &LinkMemory::pull_starts),
                                                   optional("far_id", &LinkMemory::far_id),
-                                                  optional("deleted", &LinkMemory::deleted)};
+                                                  optional("deleted", &LinkMemory::deleted),
+                                                  optional("resumes", &LinkMemory::resumes)};
 
 template <>
 inline constexpr auto kFields<NoteLinkRequest> =

@@ -81,7 +81,7 @@ void add_link_commands(CLI::App& app, Context& context) {
     add_verb("describe", "Show a link's definition, each topic's lag, and the reason for a stall", "", link_describe);
     add_verb("pause", "Stop copying until `sedge link resume`", "", link_pause,
              "With --keep-until-sent, retention goes on keeping the unsent records.");
-    add_verb("resume", "Continue a paused link where it was", "", link_resume);
+    add_verb("resume", "Continue a paused link where it was; a link that waits dials at once", "", link_resume);
     auto* alter = add_verb("alter", "Change a link's rate limit or priority", " --rate 200KB", link_alter,
                            "To change anything else, use `sedge link create --replace`.");
     add_link_rate(*alter, *arguments);

@@ -196,6 +196,7 @@ Result<LinkResponse> apply_link_edit(const LinkEdit& edit, const LinkKeyring& ke
     altered.priority = edit.priority.value_or(altered.priority);
     if (Status status = check_link(altered); !status.ok()) return status;
     LinkResponse response{altered, altered != old->definition};
+    if (edit.paused == false && !old->definition.paused) ++altered.memory.resumes;
     value.set(std::move(link));
     return response;
 }

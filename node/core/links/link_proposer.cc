@@ -72,7 +72,7 @@ std::optional<RegisterValue> LinkProposer::change(Proposal& proposal, const Regi
                               "made; see `sedge link list`"});
     }
     Result<LinkResponse> result = apply_link_edit(proposal.edit, keyring_, *value);
-    if (!result.ok() || !result->changed) return decline(std::move(result));
+    if (!result.ok() || (!result->changed && proposal.edit.paused != false)) return decline(std::move(result));
     value->count_change(proposal.change_id);
     proposal.sent_revision = std::min(proposal.sent_revision.value_or(UINT64_MAX), value->revision);
     proposal.if_chosen = std::move(result).value();

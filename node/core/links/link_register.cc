@@ -84,6 +84,7 @@ bool read_dropped_filter(MsgpackReader& reader, DroppedFilter& out) {
 LinkDefinition shown_link(LinkDefinition link) {
     link.memory.push_starts = link.memory.pull_starts = std::nullopt;
     link.memory.deleted.clear();
+    link.memory.resumes = 0;
     return link;
 }
 

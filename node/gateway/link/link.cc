@@ -44,6 +44,14 @@ Link::Link(LinkDefinition definition, RequestChannel& local, Dialer& dialer, con
     system_ = dialer.far_system({definition_, tuning_, local, local_.mesh_id, find_pushed, pulled_filters});
 }
 
+void Link::alter(const LinkDefinition& definition) {
+    if (definition.memory.resumes != definition_.memory.resumes || definition.paused != definition_.paused) {
+        ++tuning_.resumes;
+        uplink_.end_pause();
+    }
+    definition_ = definition;
+}
+
 void Link::poll(Moment& moment, const Backlogs& rivals, const All& all) {
     if (!knows_own_mesh(moment)) return;
     if (definition_.paused)

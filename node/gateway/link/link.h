@@ -30,7 +30,7 @@ class Link {
 
     std::uint64_t id() const { return definition_.id; }
     // `definition` has the same id.
-    void alter(const LinkDefinition& definition) { definition_ = definition; }
+    void alter(const LinkDefinition& definition);
     // `rivals`: of the other links. `all` includes this one.
     void poll(Moment& moment, const Backlogs& rivals, const All& all);
     Backlogs backlogs() const;
@@ -53,7 +53,7 @@ class Link {
     LinkState state(const LinkStatus& status) const;
 
     LinkDefinition definition_;
-    const LinkTuning tuning_;
+    LinkTuning tuning_;
     std::unique_ptr<FarSystem> system_;  // null if the far side is a mesh
     Uplink uplink_;
     MeshEnd local_, far_;

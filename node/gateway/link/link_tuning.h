@@ -14,6 +14,7 @@ struct LinkTuning {
     // The pause before dialling again, or before another attempt with a stalled topic, doubles up to these.
     std::uint64_t max_redial_ms = 5'000;
     std::uint64_t max_retry_ms = 15'000;
+    std::uint64_t max_rejected_ms = 300'000;  // if the far side rejects the login or a permission
     // An error that may pass by itself, such as a change of leader, counts as a stall after so long.
     std::uint64_t patience_ms = 5'000;
     // How often the link looks at the topics of its own mesh.
@@ -24,6 +25,8 @@ struct LinkTuning {
     std::uint64_t advance_ms = 60'000;
     // The delay that the link's own data may add to the line. A new record waits about this long behind a backlog.
     std::uint64_t queue_ms = 2'000;
+    // Each link counts here how often it was resumed. A pause lasts only while this stays the same.
+    std::uint64_t resumes = 0;
 };
 
 }  // namespace sedge::gateway::link

@@ -1,6 +1,7 @@
 #include "node/gateway/link/trouble.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 namespace sedge::gateway::link {
@@ -19,6 +20,14 @@ bool may_pass_by_itself(ErrorCode code) {
 
 std::string name_of(Side side) {
     return side == Side::local ? "this mesh" : side == Side::far ? "the far mesh" : "the far side";
+}
+
+std::uint64_t longest_pause_ms(const LinkTuning& tuning, std::string_view reason) {
+    constexpr auto kRejections =
+        std::to_array<std::string_view>({"not_authorized", "unknown_user", "invitation_refused", "wrong_mesh_key",
+                                         "remote_needs_keys", "remote_has_no_keys", "certificate_refused",
+                                         "certificate_unknown", "certificate_expired", "proxy_refused", "refused"});
+    return std::ranges::count(kRejections, reason) != 0 ? tuning.max_rejected_ms : tuning.max_retry_ms;
 }
 
 void Trouble::on_stall(std::uint64_t now_ms, std::string reason, std::string message) {
@@ -40,11 +49,14 @@ void Trouble::on_error(std::uint64_t now_ms, Side side, const Status& error) {
 
 void Trouble::fail(std::uint64_t now_ms, std::string reason, std::string message, bool may_pass) {
     const std::uint64_t since_ms = stall_ ? stall_->since_ms : now_ms;
+    const std::uint64_t longest_ms = longest_pause_ms(tuning_, reason);
+    if (!stall_ || longest_pause_ms(tuning_, stall_->reason) < longest_ms) paced_from_ms_ = now_ms;
     stall_ = LinkStall{std::move(reason), std::move(message), since_ms};
     may_pass_ = may_pass;
     // A recovery is noticed within half the time that the failure has lasted.
     const std::uint64_t least_ms = may_pass ? kMinTroublePauseMs : kMinStallPauseMs;
-    due_ms_ = now_ms + std::min(std::max((now_ms - since_ms) / 2, least_ms), tuning_.max_retry_ms);
+    due_ms_ = now_ms + std::min(std::max((now_ms - paced_from_ms_) / 2, least_ms), longest_ms);
+    resumes_ = tuning_.resumes;
 }
 
 void Trouble::on_success() {

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "node/gateway/link/link_tuning.h"
 #include "schema/links.h"
@@ -14,6 +15,9 @@ enum class Side : std::uint8_t { local, far, system };
 
 // "this mesh", "the far mesh", or "the far side" for another system.
 std::string name_of(Side side);
+
+// The longest pause after a failure for this LinkStall::reason.
+std::uint64_t longest_pause_ms(const LinkTuning& tuning, std::string_view reason);
 
 class Trouble {
   public:
@@ -27,7 +31,7 @@ class Trouble {
 
     bool is_failing() const { return stall_.has_value(); }
     // When the next attempt may start.
-    std::uint64_t due_ms() const { return due_ms_; }
+    std::uint64_t due_ms() const { return resumes_ == tuning_.resumes ? due_ms_ : 0; }
     // Its `since_ms` is monotonic.
     std::optional<LinkStall> stall(std::uint64_t now_ms) const;
 
@@ -37,7 +41,8 @@ class Trouble {
     const LinkTuning& tuning_;
     std::optional<LinkStall> stall_;
     bool may_pass_ = false;
-    std::uint64_t due_ms_ = 0;
+    std::uint64_t due_ms_ = 0, resumes_ = 0;
+    std::uint64_t paced_from_ms_ = 0;  // the start of the failure, or of its rejection
 };
 
 // Replaces `oldest` if `other` began earlier.

@@ -153,9 +153,13 @@ void Uplink::watch_silence(Moment& moment, std::uint64_t oversize_bytes) {
 
 void Uplink::fail(std::uint64_t now_ms, LinkStall stall) {
     stall.since_ms = stall_ ? stall_->since_ms : now_ms;
-    const bool is_lasting = stall.reason != "unreachable";
-    const std::uint64_t pause_ms = std::min(std::max((now_ms - stall.since_ms) / 2, kMinRedialMs),
-                                            is_lasting ? tuning_.max_retry_ms : tuning_.max_redial_ms);
+    const std::uint64_t longest_ms =
+        stall.reason == "unreachable" ? tuning_.max_redial_ms : longest_pause_ms(tuning_, stall.reason);
+    const bool is_rejected = longest_ms > tuning_.max_retry_ms;
+    if (!stall_) rejected_ms_ = kNeverMs;
+    if (is_rejected) rejected_ms_ = std::min(rejected_ms_, now_ms);
+    const std::uint64_t pause_ms =
+        std::min(std::max((now_ms - (is_rejected ? rejected_ms_ : stall.since_ms)) / 2, kMinRedialMs), longest_ms);
     // A mesh hangs up only when a node stops, and then another address may serve at once.
     if (is_ready_ && remote_kind_of(link_) != RemoteKind::sedge) flapping_.on_end(now_ms - dialled_ms_);
     if (socket_->was_testing()) flapping_.reset();

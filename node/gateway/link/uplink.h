@@ -36,6 +36,7 @@ class Uplink {
     // Sends the channel's requests. `oversize_bytes`: by how much single records exceed the window.
     void send(Moment& moment, std::uint64_t oversize_bytes);
     void close();
+    void end_pause() { redial_ms_ = 0; }
 
     // True until the far side has had time to respond after a pause that it has announced.
     bool is_throttled(std::uint64_t now_ms) const;
@@ -80,6 +81,7 @@ class Uplink {
 
     std::size_t attempt_ = 0;
     std::uint64_t redial_ms_ = 0;
+    std::uint64_t rejected_ms_ = kNeverMs;  // first in this stall
     Flapping flapping_{tuning_};
     std::optional<LinkStall> stall_;
 };
