@@ -149,6 +149,8 @@ Status check_link(const LinkDefinition& link) {
     if (link.keep_alive_ms != 0 &&
         (link.keep_alive_ms < limits::kMinLinkKeepAliveMs || link.keep_alive_ms > limits::kMaxLinkKeepAliveMs))
         return bad_link("keep-alive: must be 1s to 12h");
+    if (link.every_ms != 0 && (link.every_ms < limits::kMinLinkEveryMs || link.every_ms > limits::kMaxLinkEveryMs))
+        return bad_link("every: must be 100ms to 1d");
     if (link.from_end && link.from_ms != 0) return bad_link("a link starts at the end or at a time, not at both");
     if (link.keep_until_sent && link.push.empty())
         return bad_link("keep_until_sent holds back this mesh's retention, so it needs topics to push");

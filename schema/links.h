@@ -30,6 +30,7 @@ inline constexpr std::size_t kMaxLinkMessageBytes = 512;   // a longer LinkStall
 inline constexpr std::uint64_t kMinLinkRate = 100;         // bytes per second
 inline constexpr std::uint32_t kMaxLinkPriority = 1'000;
 inline constexpr std::uint64_t kMinLinkKeepAliveMs = 1'000, kMaxLinkKeepAliveMs = 43'200'000;
+inline constexpr std::uint64_t kMinLinkEveryMs = 100, kMaxLinkEveryMs = 86'400'000;
 inline constexpr std::size_t kMaxLinkStarts = 1'000;  // in each list of a LinkMemory
 }  // namespace limits
 
@@ -103,6 +104,7 @@ struct LinkDefinition {
     RemoteOptions remote{};
     std::uint64_t keep_alive_ms = 0;  // how often an idle link tests its line; 0: the default
     LinkMemory memory{};              // set by the mesh
+    std::uint64_t every_ms = 0;       // records are gathered for so long; 0: they go at once
 
     bool operator==(const LinkDefinition&) const = default;
 
@@ -131,7 +133,7 @@ inline RemoteKind remote_kind_of(const LinkDefinition& link) {
 }
 // True if a node of release 0.2 would run the link wrongly. create_link is then sent as "create_extended_link".
 inline bool is_extended(const LinkDefinition& link) {
-    return link.keep_alive_ms != 0 || !link.keys.empty() || link.remote != RemoteOptions{} ||
+    return link.keep_alive_ms != 0 || link.every_ms != 0 || !link.keys.empty() || link.remote != RemoteOptions{} ||
            remote_kind_of(link) != RemoteKind::sedge;
 }
 
@@ -215,6 +217,7 @@ struct LinkStatus {
     std::string divergence{};        // for a person: how the last values of the two sides differ; empty if they do not
     // Of `gaps`, the records of deleted topics that the receiver may have after all.
     std::uint64_t doubted_records = 0;
+    std::optional<std::uint64_t> next_round_in_ms{};  // while a link with `every_ms` waits for it
     bool operator==(const LinkStatus&) const = default;
 };
 

@@ -91,7 +91,8 @@ inline constexpr auto kFields<LinkDefinition> = Table{required("name", &LinkDefi
                                                       optional("keys", &LinkDefinition::keys),
                                                       optional("remote", &LinkDefinition::remote),
                                                       optional("keep_alive_ms", &LinkDefinition::keep_alive_ms),
-                                                      optional("memory", &LinkDefinition::memory)};
+                                                      optional("memory", &LinkDefinition::memory),
+                                                      optional("every_ms", &LinkDefinition::every_ms)};
 
 template <>
 inline constexpr auto kFields<LinkStall> =
@@ -136,7 +137,8 @@ inline constexpr auto kFields<LinkStatus> = Table{required("id", &LinkStatus::id
                                                   optional("delivery", &LinkStatus::delivery),
                                                   optional("dead_letters", &LinkStatus::dead_letters),
                                                   optional("divergence", &LinkStatus::divergence),
-                                                  optional("doubted_records", &LinkStatus::doubted_records)};
+                                                  optional("doubted_records", &LinkStatus::doubted_records),
+                                                  optional("next_round_in_ms", &LinkStatus::next_round_in_ms)};
 
 template <>
 inline constexpr auto kFields<CreateLinkRequest> =

@@ -46,6 +46,10 @@ void add_link_create_options(CLI::App& command, LinkArguments& arguments) {
              "0 to 1000; higher ones go first, also across links (default: 0). PATTERN=N sets it for some topics");
     command.add_flag("--keep-until-sent", arguments.keep_until_sent,
                      "Retention keeps the records of pushed topics until the far side has them");
+    command
+        .add_option("--every", arguments.every,
+                    "Gather records, and send them this often; topics that --priority raises go at once")
+        ->type_name("DURATION");
     command.add_option("--keep-alive", arguments.keep_alive, "How often an idle link tests its line (default: 1m)")
         ->type_name("DURATION");
     command.add_option("--compression", arguments.compression, "On the wire")

@@ -28,7 +28,7 @@ struct LinkArguments {
     std::vector<std::string> keys;
     std::optional<std::string> as;
     std::string from = "beginning";
-    std::optional<std::string> keep_alive;
+    std::optional<std::string> keep_alive, every;
     std::vector<std::string> priorities;  // "N" or "PATTERN=N"
     bool keep_until_sent = false;
     std::string compression = "zstd";

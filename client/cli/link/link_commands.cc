@@ -76,6 +76,11 @@ Result<NewLink> link_of(const LinkArguments& arguments) {
                         .compression = arguments.compression,
                         .paused = arguments.paused,
                         .keys = arguments.keys};
+    if (arguments.every) {
+        const auto every_ms = parse_duration_ms(*arguments.every);
+        if (!every_ms) return Status{ErrorCode::invalid_config, wrong_duration("--every", *arguments.every)};
+        link.every_ms = *every_ms;
+    }
     if (arguments.keep_alive) {
         link.keep_alive_ms = parse_duration_ms(*arguments.keep_alive).value_or(0);
         if (link.keep_alive_ms == 0)

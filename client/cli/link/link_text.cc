@@ -63,6 +63,8 @@ LinkLines link_status_lines(const LinkInfo& info, std::uint64_t now_ms) {
     lines.emplace_back("lag", amount(status.lag_records, status.lag_bytes));
     lines.emplace_back("rate", human_bytes(status.rate) + "/s");
     lines.emplace_back("catch up in", catch_up_text(status));
+    if (status.next_round_in_ms)
+        lines.emplace_back("next round in", time_since(now_ms, now_ms + *status.next_round_in_ms));
     lines.emplace_back("copied", amount(status.copied_records, status.copied_bytes));
     if (status.gaps.records > 0) {
         const std::uint64_t last_ms = status.gaps.last_ms;
@@ -105,6 +107,7 @@ void add_link_definition_lines(const LinkInfo& info, LinkLines& lines) {
     lines.emplace_back("rate limit", link.rate == 0 ? "-" : format_size_bytes(link.rate) + "/s");
     lines.emplace_back("priority", link_priority_text(link));
     lines.emplace_back("keep until sent", link.keep_until_sent ? "yes" : "no");
+    if (link.every_ms != 0) lines.emplace_back("every", format_duration_ms(link.every_ms));
     if (link.keep_alive_ms != 0) lines.emplace_back("keep-alive", format_duration_ms(link.keep_alive_ms));
     lines.emplace_back("compression", link.compression);
     if (link.public_key.empty()) return;

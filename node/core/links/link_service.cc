@@ -154,6 +154,7 @@ Status LinkService::check_mesh(Now now) const {
 
 Status LinkService::check_level(const CreateLinkRequest& request) const {
     const LinkDefinition& link = request.link;
+    if (link.every_ms != 0) return cluster_.check_level(kFeatureLevel4, "run a link in rounds");
     if (link.keep_alive_ms != 0) return cluster_.check_level(kFeatureLevel4, "keep to a link's keep-alive");
     if (request.credentials.ca.starts_with(kCaFilePrefix))
         return cluster_.check_level(kFeatureLevel4, "read a link's CAs from a file");

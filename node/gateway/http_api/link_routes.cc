@@ -103,6 +103,7 @@ void create_link(ApiCall& call) {
     link.compression = arguments.choice("compression", {"zstd", "lz4", "none"});
     link.keep_alive_ms =
         arguments.number("keep_alive_ms", limits::kMinLinkKeepAliveMs, limits::kMaxLinkKeepAliveMs).value_or(0);
+    link.every_ms = arguments.number("every_ms", limits::kMinLinkEveryMs, limits::kMaxLinkEveryMs).value_or(0);
     link.paused = arguments.flag("paused");
     link.remote_mesh_key = arguments.text("remote_mesh_key").value_or("");
     link.public_key = arguments.text("public_key").value_or("");

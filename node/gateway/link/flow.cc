@@ -153,10 +153,27 @@ void Flow::copy(Moment& moment, std::optional<std::uint32_t> rival_priority) {
     backlog_priority_ = pacer_.due_ms() > moment.now_ms() ? std::nullopt : find_backlog_priority(moment);
 }
 
+void Flow::await_urgent_records(Moment& moment) {
+    PartitionCopies urgent = copies_;
+    std::erase_if(urgent, [](const auto& copy) { return !copy->goes_at_once(); });
+    reader_.poll(moment, urgent, 0);
+}
+
+bool Flow::is_urgent() const {
+    return std::ranges::any_of(
+        copies_, [this](const auto& copy) { return copy->goes_at_once() && (route_.is_pull() || copy->is_behind()); });
+}
+
+bool Flow::has_finished_round() const {
+    return !is_starting() && !was_away_ &&
+           std::ranges::all_of(topics_, [](const auto& entry) { return entry.second.has_finished_round(); });
+}
+
 std::optional<std::uint32_t> Flow::find_backlog_priority(Moment& moment) const {
     std::optional<std::uint32_t> highest;
     for (const auto& copy : copies_)
-        if (copy->is_behind() && copy->may_act(moment)) highest = std::max(highest.value_or(0), copy->pair().priority);
+        if (copy->is_behind() && !copy->is_gathering() && copy->may_act(moment))
+            highest = std::max(highest.value_or(0), copy->pair().priority);
     return highest;
 }
 

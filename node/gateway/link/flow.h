@@ -29,6 +29,8 @@ class Flow {
     // Requires a connection. Another link has a backlog of `rival_priority` in this direction.
     void copy(Moment& moment, std::optional<std::uint32_t> rival_priority);
     void on_connect(std::uint64_t round_trip_ms) { pacer_.restart(round_trip_ms); }
+    // In place of copy(), for a push that has hung up between its rounds.
+    void await_urgent_records(Moment& moment);
     void on_disconnect();
     // A TopicWatch has seen a change.
     void doubt_sources() { survey_.hurry(); }
@@ -55,6 +57,9 @@ class Flow {
     // True while a topic or a cursor is still unknown.
     bool is_starting() const;
     bool is_caught_up() const;
+    bool has_finished_round() const;
+    // Of the topics that go at once, one has records to copy; or, in a pull, could get some.
+    bool is_urgent() const;
     // See LinkMemory. nullopt until all are known, and if there are too many.
     std::optional<std::vector<CopiedRange>> starts() const;
     void add_to(LinkStatus& status, std::uint64_t now_ms, std::uint64_t wall_ms) const;

@@ -33,10 +33,10 @@ Link::Link(LinkDefinition definition, RequestChannel& local, Dialer& dialer, con
       far_{uplink_.channel(), remote_kind_of(definition_) == RemoteKind::sedge ? Side::far : Side::system},
       hello_(local),
       hello_trouble_(tuning_) {
-    if (!definition_.push.empty()) flows_[0].emplace(LinkRoute{definition_, tuning_, local_, far_});
+    if (!definition_.push.empty()) flows_[0].emplace(LinkRoute{definition_, tuning_, local_, far_, rounds_.number()});
     // A broker has no log to copy, so its FarSystem stores what it sends.
     if (!definition_.pull.empty() && remote_kind_of(definition_) != RemoteKind::mqtt)
-        flows_[1].emplace(LinkRoute{definition_, tuning_, far_, local_});
+        flows_[1].emplace(LinkRoute{definition_, tuning_, far_, local_, rounds_.number()});
     if (far_.side != Side::system) return;
     const auto find_pushed = [this](std::uint64_t source, PartitionIndex partition) {
         return flows_[0] ? flows_[0]->find_pair(source, partition) : nullptr;
@@ -48,13 +48,15 @@ void Link::alter(const LinkDefinition& definition) {
     if (definition.memory.resumes != definition_.memory.resumes || definition.paused != definition_.paused) {
         ++tuning_.resumes;
         uplink_.end_pause();
+        rounds_.begin_now();
     }
     definition_ = definition;
 }
 
 void Link::poll(Moment& moment, const Backlogs& rivals, const All& all) {
     if (!knows_own_mesh(moment)) return;
-    if (definition_.paused)
+    if (!definition_.paused) rounds_.poll(moment);
+    if (definition_.paused || rounds_.has_hung_up())
         uplink_.close();
     else
         uplink_.receive(moment, local_.mesh_id);
@@ -82,6 +84,7 @@ void Link::poll(Moment& moment, const Backlogs& rivals, const All& all) {
     }
     follow_connection();
     if (system_) system_->poll(moment);
+    if (rounds_.are_long() && !definition_.paused) connect_for_rounds(moment);
     take_notes(moment);
 
     const std::uint64_t now_ms = moment.now_ms();
@@ -125,6 +128,26 @@ void Link::watch_topics(Moment& moment) {
     if (!far_watch_.poll(moment, push ? push->targets() : none, definition_.pull)) return;
     if (push) push->doubt_targets();
     if (pull) pull->doubt_sources();
+}
+
+bool Link::has_finished_round() const {
+    return rounds_.has_hung_up() || (is_connected_ && std::ranges::all_of(flows_, [](const auto& flow) {
+                                         return !flow || flow->has_finished_round();
+                                     }));
+}
+
+void Link::connect_for_rounds(Moment& moment) {
+    const std::uint64_t now_ms = moment.now_ms();
+    const bool had_hung_up = rounds_.has_hung_up();
+    if (std::ranges::any_of(flows_, [](const auto& flow) { return flow && flow->is_urgent(); })) {
+        rounds_.stay_connected(now_ms);
+    } else if (!had_hung_up) {
+        rounds_.hang_up_if(moment, has_finished_round() && !uplink_.awaits_response(now_ms) &&
+                                       !values_.is_busy_by(now_ms + 2 * tuning_.patience_ms));
+    } else if (auto& push = flows_[0]) {
+        push->await_urgent_records(moment);
+    }
+    if (rounds_.has_hung_up() != had_hung_up) moment.wake_at(now_ms);
 }
 
 bool Link::is_key_limited() const {
@@ -212,6 +235,8 @@ LinkStatus Link::status(std::uint64_t now_ms, std::uint64_t wall_ms) const {
         if (topic.stall) topic.stall->since_ms = to_wall_ms(topic.stall->since_ms, now_ms, wall_ms);
         if (!status.stall) status.stall = topic.stall;
     }
+    if (definition_.every_ms != 0 && !definition_.paused && has_finished_round())
+        status.next_round_in_ms = rounds_.next_ms() - std::min(rounds_.next_ms(), now_ms);
     status.state = state(status);
     add_rates(status, now_ms);
     return status;
@@ -223,6 +248,7 @@ LinkState Link::state(const LinkStatus& status) const {
     };
     if (definition_.paused) return LinkState::paused;
     if (status.stall) return LinkState::stalled;
+    if (status.next_round_in_ms) return status.lag_records == 0 ? LinkState::caught_up : LinkState::catching_up;
     if (!is_connected_ || any_flow([](const Flow& flow) { return flow.is_starting(); })) return LinkState::connecting;
     return any_flow([](const Flow& flow) { return !flow.is_caught_up(); }) ? LinkState::catching_up
                                                                            : LinkState::caught_up;

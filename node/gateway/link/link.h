@@ -10,6 +10,7 @@
 #include "node/gateway/link/far_system.h"
 #include "node/gateway/link/flow.h"
 #include "node/gateway/link/link_notes.h"
+#include "node/gateway/link/rounds.h"
 #include "node/gateway/link/topic_watch.h"
 #include "node/gateway/link/uplink.h"
 #include "node/gateway/link/values/value_checks.h"
@@ -45,6 +46,8 @@ class Link {
     bool knows_own_mesh(Moment& moment);
     void follow_connection();
     void watch_topics(Moment& moment);
+    void connect_for_rounds(Moment& moment);
+    bool has_finished_round() const;
     void take_notes(Moment& moment);
     bool is_key_limited() const;
     CursorRivals cursor_rivals(const All& all) const;
@@ -54,6 +57,7 @@ class Link {
 
     LinkDefinition definition_;
     LinkTuning tuning_;
+    Rounds rounds_{definition_, tuning_};
     std::unique_ptr<FarSystem> system_;  // null if the far side is a mesh
     Uplink uplink_;
     MeshEnd local_, far_;

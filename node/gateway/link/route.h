@@ -34,6 +34,7 @@ struct LinkRoute {
     const LinkTuning& tuning;
     const MeshEnd& source;
     const MeshEnd& receiver;
+    const std::uint64_t& round;  // see Rounds
 
     bool is_pull() const { return source.side != Side::local; }
     // Otherwise the pieces are cut without the other keys.

@@ -66,7 +66,7 @@ void SourceReader::poll(Moment& moment, const PartitionCopies& copies, std::uint
     for (const auto& copy : copies) {
         take_read_ahead(moment, *copy);
         ahead_bytes += copy->read_ahead().buffered_bytes();
-        const bool may_act = copy->may_act(moment);
+        const bool may_act = copy->may_act(moment) && !copy->is_gathering();
         if (!copy->is_behind() || !may_act) queue_.on_idle(*copy);
         if (may_act && !copy->is_asking() && probes_ < kMaxProbes) ask_question(copy);
         if (copy->buffered_bytes() != 0) {
@@ -117,7 +117,9 @@ void SourceReader::read_local_backlog(Moment& moment, PartitionCopies& behind, P
     }
     if (behind.empty() || backlog_fetches_ != 0 || earlier_bytes >= kMaxBufferedBytes / 2) return;
     read_backlog(moment.now_ms(), behind,
-                 std::clamp(kPiecesPerLocalFetch * piece_bytes, kMinLocalFetchBytes, kMaxLocalFetchBytes));
+                 route_.link.every_ms != 0
+                     ? kMaxLocalFetchBytes
+                     : std::clamp(kPiecesPerLocalFetch * piece_bytes, kMinLocalFetchBytes, kMaxLocalFetchBytes));
 }
 
 void SourceReader::take_read_ahead(Moment& moment, PartitionCopy& copy) {

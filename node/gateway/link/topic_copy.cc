@@ -6,6 +6,7 @@
 
 #include "schema/keys/partition_counts.h"
 #include "schema/topics/topic_settings.h"
+#include "schema/util/next_multiple.h"
 
 namespace sedge::gateway::link {
 namespace {
@@ -67,7 +68,9 @@ void TopicCopy::poll(Moment& moment, bool is_connected, const Periods& periods) 
     pair_->priority = link_priority(route_.link, pair_->source);
     barrier_.poll(*pair_, partitions_);
     if (!look_.is_pending() && (is_connected || !route_.is_pull()) && moment.has_reached(look_trouble_.due_ms())) {
-        const bool is_watched = is_connected && std::ranges::all_of(partitions_, &PartitionCopy::is_caught_up);
+        const bool is_watched = is_connected && std::ranges::all_of(partitions_, [this](const auto& each) {
+                                    return each->is_gathering() ? route_.is_pull() : each->is_caught_up();
+                                });
         if (partitions_.size() < pair_->source_partitions || pair_->description_known < pair_->description_wanted ||
             look_trouble_.is_failing() || is_look_due(moment, is_watched, periods.source_ms))
             describe_source();
@@ -84,7 +87,9 @@ bool TopicCopy::is_look_due(Moment& moment, bool is_watched, std::uint64_t perio
     if (!is_watched) idle_looks_ = 0;
     if (is_watched && (!pair_->is_source_compacted || pair_->growth.counts().size() < 2)) return false;
     const std::uint64_t pause_ms = std::min(period_ms << idle_looks_, std::max(period_ms, route_.tuning.audit_ms));
-    if (!moment.has_reached(looked_ms_ + pause_ms)) return false;
+    if (!moment.has_reached(route_.is_pull() || is_watched ? looked_ms_ + pause_ms
+                                                           : next_multiple(looked_ms_, pause_ms)))
+        return false;
     if (pause_ms < route_.tuning.audit_ms) ++idle_looks_;
     return true;
 }
@@ -287,6 +292,10 @@ void TopicCopy::look_for_lost_growth() {
 
 bool TopicCopy::is_caught_up() const {
     return std::ranges::all_of(partitions_, &PartitionCopy::is_caught_up) || waits_for_records();
+}
+
+bool TopicCopy::has_finished_round() const {
+    return std::ranges::all_of(partitions_, &PartitionCopy::has_finished_round) || waits_for_records();
 }
 
 LinkTopicStatus TopicCopy::status(std::uint64_t now_ms, std::uint64_t wall_ms) const {

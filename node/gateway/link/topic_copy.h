@@ -54,6 +54,7 @@ class TopicCopy {
     void give_way_to(std::uint64_t now_ms, const CursorRival* rival);
 
     bool is_caught_up() const;
+    bool has_finished_round() const;
     LinkTopicStatus status(std::uint64_t now_ms, std::uint64_t wall_ms) const;
 
   private:

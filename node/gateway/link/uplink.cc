@@ -125,6 +125,10 @@ void Uplink::send(Moment& moment, std::uint64_t oversize_bytes) {
     watch_silence(moment, oversize_bytes);
 }
 
+bool Uplink::awaits_response(std::uint64_t now_ms) const {
+    return std::ranges::any_of(due_ms_, [now_ms](const auto& each) { return each.second <= now_ms; });
+}
+
 bool Uplink::is_throttled(std::uint64_t now_ms) const {
     const std::uint64_t until_ms = is_ready_ ? socket_->throttled_until_ms() : 0;
     return until_ms != 0 && now_ms < until_ms + tuning_.silence_ms;

@@ -40,6 +40,7 @@ class Uplink {
 
     // True until the far side has had time to respond after a pause that it has announced.
     bool is_throttled(std::uint64_t now_ms) const;
+    bool awaits_response(std::uint64_t now_ms) const;
     bool is_ready() const { return is_ready_; }
     const std::string& far_mesh() const { return far_mesh_; }
     bool is_release_0_2() const { return is_release_0_2_; }

@@ -33,6 +33,7 @@ class LinkOperations(AdminBase):
         from_end: bool = False,
         from_ms: int | None = None,
         keep_alive: float | None = None,
+        every: float | None = None,
         compression: Literal["zstd", "lz4", "none"] = "zstd",
         paused: bool = False,
         remote_mesh_key: KeyPath | None = None,
@@ -61,7 +62,7 @@ class LinkOperations(AdminBase):
         second. `remote_mesh_key` and `remote_identity` are the paths of key files for the far mesh. With `from_end`
         the link copies only what is written from now on, and with `from_ms` from that Unix time on. With
         `keys`, which are filters as for a Consumer, it copies only the records that match. An idle link tests its
-        line every `keep_alive` seconds.
+        line every `keep_alive` seconds. With `every`, the link gathers records for so many seconds.
 
         For another system `remote` begins with kafka://, kafkas://, mqtt:// or mqtts://, and for MQTT `pull` has topic
         filters. `remote_ca`, `remote_cert` and `remote_key` are the paths of files in PEM. `proxy` is
@@ -117,6 +118,8 @@ class LinkOperations(AdminBase):
             definition["from_end"] = True
         if from_ms is not None:
             definition["from_ms"] = max(check_int("from_ms", from_ms), 1)
+        if every:
+            definition["every_ms"] = max(round(check_seconds("every", every) * 1000), 1)
         if keep_alive is not None:
             definition["keep_alive_ms"] = max(round(check_seconds("keep_alive", keep_alive) * 1000), 1)
         if options:

@@ -73,7 +73,7 @@ void PartitionCopy::lose_position() {
 // --- The receiver's cursor ---
 
 bool PartitionCopy::needs_audit(Moment& moment) const {
-    return stage_ == Stage::records && !is_behind() && pieces_in_flight_ == 0 &&
+    return stage_ == Stage::records && (!is_behind() || is_gathering()) && pieces_in_flight_ == 0 &&
            (audited_doubts_ != pair_->target_doubts || moment.has_reached(audit_ms_));
 }
 
@@ -354,7 +354,8 @@ void PartitionCopy::on_fetched(std::uint64_t now_ms, const FetchedPart& part, Bu
         if (search_) lose_position();
         return on_source_error(now_ms, {ErrorCode::unknown_topic, "the topic '" + pair_->source + "' was replaced"});
     }
-    has_caught_up_ = stage_ == Stage::records &&
+    if (stage_ == Stage::records && goal_.round != route_.round) goal_ = {route_.round, part.stable_end};
+    has_caught_up_ = stage_ == Stage::records && goes_at_once() &&
                      (!is_behind() || (has_caught_up_ && now_ms < caught_up_ms_ + route_.tuning.patience_ms));
     if (!is_behind()) caught_up_ms_ = now_ms;
     start_ = part.start;

@@ -41,7 +41,7 @@ bool PartitionCopy::owes_step(Moment& moment) const {
     const OriginCursor& head = track_.head();
     if (head.covers({position_.next, position_.last_epoch})) return false;
     if (must_step_ && position_.next >= floor_) return true;
-    if (is_behind()) return false;
+    if (is_behind() && !is_gathering()) return false;
     // A new cursor tells the receiver that this mesh may have lost writes, so it repeats its winners (winners.h).
     const auto settles = [](const MeshEnd& end) { return !end.is_release_0_2 && end.side != Side::system; };
     if (pair_->is_source_compacted && !track_.id() && settles(route_.source) && settles(route_.receiver)) return true;

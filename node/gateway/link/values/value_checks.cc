@@ -68,6 +68,12 @@ void ValueChecks::on_disconnect() {
     running_.reset();
 }
 
+bool ValueChecks::is_busy_by(std::uint64_t time_ms) const {
+    return running_ || std::ranges::any_of(topics_, [time_ms](const auto& each) {
+               return each.second.ends && !each.second.is_compared && each.second.due_ms <= time_ms;
+           });
+}
+
 std::string ValueChecks::divergence() const {
     for (const auto& [name, topic] : topics_) {
         if (!topic.difference.text.empty()) return topic.difference.text;

@@ -1,0 +1,54 @@
+// The rounds of a link with `every_ms`. In each, a partition is copied up to where it ends at its first fetch. Pure.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+
+#include "node/gateway/link/route.h"
+
+namespace sedge::gateway::link {
+
+class Rounds {
+  public:
+    Rounds(const LinkDefinition& link, const LinkTuning& tuning) : link_(link), tuning_(tuning) {}
+
+    // For LinkRoute::round.
+    const std::uint64_t& number() const { return number_; }
+    std::uint64_t next_ms() const { return next_ms_; }
+    bool has_hung_up() const { return has_hung_up_; }
+
+    void poll(Moment& moment) {
+        if (link_.every_ms == 0 || !moment.has_reached(next_ms_)) return;
+        ++number_;
+        has_hung_up_ = false;
+        done_ms_ = kNeverMs;
+        const bool is_on_time = next_ms_ != 0 && moment.now_ms() < next_ms_ + link_.every_ms;
+        next_ms_ = (is_on_time ? next_ms_ : moment.now_ms()) + link_.every_ms;
+        moment.wake_at(next_ms_);
+    }
+    void begin_now() { next_ms_ = 0; }
+    // For records that go at once. More may follow, and a new connection costs more than to keep this one for a while.
+    void stay_connected(std::uint64_t now_ms) {
+        has_hung_up_ = false;
+        stays_until_ms_ = now_ms + tuning_.silence_ms;
+    }
+    // Whether a connection between the rounds would need a keep-alive. A broker sends only while it has one.
+    bool are_long() const {
+        return link_.every_ms >= keep_alive_of(link_, tuning_) &&
+               (remote_kind_of(link_) != RemoteKind::mqtt || link_.pull.empty());
+    }
+    // `is_done` must hold for a moment, since a response may lead to further work.
+    void hang_up_if(Moment& moment, bool is_done) {
+        done_ms_ = is_done ? std::min(done_ms_, moment.now_ms()) : kNeverMs;
+        has_hung_up_ = is_done && moment.has_reached(std::max(done_ms_ + tuning_.survey_ms, stays_until_ms_));
+    }
+
+  private:
+    const LinkDefinition& link_;
+    const LinkTuning& tuning_;
+    std::uint64_t number_ = 0;
+    std::uint64_t next_ms_ = 0, done_ms_ = kNeverMs, stays_until_ms_ = 0;
+    bool has_hung_up_ = false;
+};
+
+}  // namespace sedge::gateway::link
