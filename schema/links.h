@@ -218,6 +218,8 @@ struct LinkStatus {
     // Of `gaps`, the records of deleted topics that the receiver may have after all.
     std::uint64_t doubted_records = 0;
     std::optional<std::uint64_t> next_round_in_ms{};  // while a link with `every_ms` waits for it
+    // In both directions, with handshakes and TCP/IP's headers; and what 30 days would come to at the recent rate.
+    std::uint64_t wire_bytes = 0, monthly_wire_bytes = 0;
     bool operator==(const LinkStatus&) const = default;
 };
 

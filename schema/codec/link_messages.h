@@ -138,7 +138,9 @@ inline constexpr auto kFields<LinkStatus> = Table{required("id", &LinkStatus::id
                                                   optional("dead_letters", &LinkStatus::dead_letters),
                                                   optional("divergence", &LinkStatus::divergence),
                                                   optional("doubted_records", &LinkStatus::doubted_records),
-                                                  optional("next_round_in_ms", &LinkStatus::next_round_in_ms)};
+                                                  optional("next_round_in_ms", &LinkStatus::next_round_in_ms),
+                                                  optional("wire_bytes", &LinkStatus::wire_bytes),
+                                                  optional("monthly_wire_bytes", &LinkStatus::monthly_wire_bytes)};
 
 template <>
 inline constexpr auto kFields<CreateLinkRequest> =

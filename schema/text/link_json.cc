@@ -69,6 +69,8 @@ Json summary_view(const LinkInfo& info) {
                  {"next_round_in_ms", or_null(status.next_round_in_ms)},
                  {"copied_records", status.copied_records},
                  {"copied_bytes", status.copied_bytes},
+                 {"wire_bytes", status.wire_bytes},
+                 {"monthly_wire_bytes", status.monthly_wire_bytes},
                  {"delivery", or_null(link_delivery(info))},
                  {"dead_letters", status.dead_letters},
                  {"gaps", gaps_view(status.gaps)}});

@@ -66,6 +66,9 @@ LinkLines link_status_lines(const LinkInfo& info, std::uint64_t now_ms) {
     if (status.next_round_in_ms)
         lines.emplace_back("next round in", time_since(now_ms, now_ms + *status.next_round_in_ms));
     lines.emplace_back("copied", amount(status.copied_records, status.copied_bytes));
+    if (status.wire_bytes != 0)
+        lines.emplace_back("on the wire", human_bytes(status.wire_bytes) + ", or " +
+                                              human_bytes(status.monthly_wire_bytes) + " a month");
     if (status.gaps.records > 0) {
         const std::uint64_t last_ms = status.gaps.last_ms;
         lines.emplace_back("gaps", std::to_string(status.gaps.records) +

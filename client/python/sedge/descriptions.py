@@ -254,3 +254,6 @@ class LinkInfo:
     """Begins with "exactly once" or "at least once". None until a link to Kafka or MQTT knows which."""
     dead_letters: int = 0
     """The records that went to the dead-letter topic since `node` began to run the link."""
+    wire_bytes: int = 0
+    """In both directions since then, with handshakes and TCP/IP's headers."""
+    monthly_wire_bytes: int = 0

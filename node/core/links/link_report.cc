@@ -96,6 +96,10 @@ void add_link_metrics(const LinkDirectory& directory, const LinkStatuses& status
     add("sedge_link_rate_bytes", "Bytes per second that the link has moved lately", &LinkStatus::rate);
     add("sedge_link_records_total", "Records that the link has copied", &LinkStatus::copied_records);
     add("sedge_link_bytes_total", "Bytes that the link has copied, on the wire", &LinkStatus::copied_bytes);
+    add("sedge_link_wire_bytes_total", "Bytes on the link's line, with handshakes and TCP/IP's headers",
+        &LinkStatus::wire_bytes);
+    add("sedge_link_monthly_wire_bytes", "What those come to in 30 days at the recent rate",
+        &LinkStatus::monthly_wire_bytes);
     add("sedge_link_dead_letters_total", "Records that the far side has refused for good", &LinkStatus::dead_letters);
     for (const auto& [link, status] : links) {
         if (!status.catch_up_ms) continue;

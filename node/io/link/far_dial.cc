@@ -20,16 +20,18 @@ constexpr std::uint64_t kLinkResolveMs = 3'000;
 
 }  // namespace
 
-FarDial::FarDial(const DialMeans& means, std::string endpoint, RemoteOptions options, std::string_view proxy_password)
+FarDial::FarDial(const DialMeans& means, std::string endpoint, const AssignedLink& link)
     : means_(means),
+      meter_(means.meters[link.definition.id]),
       endpoint_(std::move(endpoint)),
-      options_(std::move(options)),
-      proxy_request_(gateway::link::proxy_request(endpoint_, options_.proxy_user, proxy_password)),
+      options_(link.definition.remote),
+      proxy_request_(gateway::link::proxy_request(endpoint_, options_.proxy_user, link.credentials.proxy_password)),
       resolve_until_ms_(coarse_monotonic_ms() + kLinkResolveMs) {}
 
 FarDial::~FarDial() {
     proxy_watch_.reset();
     if (fd_ >= 0) ::close(fd_);
+    if (tcp_) meter_.remove(*tcp_);
     if (!has_succeeded_ && tcp_) means_.names.pass_over("tcp://" + first_hop(), numeric_endpoint_);
 }
 
@@ -55,7 +57,7 @@ void FarDial::resolve() {
     const std::uint64_t now_ms = coarse_monotonic_ms();
     if (auto numeric = means_.names.resolve("tcp://" + first_hop(), now_ms)) {
         numeric_endpoint_ = std::move(*numeric);
-        tcp_.emplace(means_.poller, numeric_endpoint_, means_.on_news);
+        meter_.add(tcp_.emplace(means_.poller, numeric_endpoint_, means_.on_news));
     } else if (now_ms >= resolve_until_ms_) {
         failure_ = LinkStall{"unreachable", "the host name of " + first_hop_text() +
                                                 " has no address; check the name and this node's DNS"};

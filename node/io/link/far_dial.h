@@ -4,10 +4,13 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 
+#include "node/core/links/link_board.h"
 #include "node/io/link/tcp_dial.h"
+#include "node/io/link/wire_meter.h"
 #include "node/io/zmq/peer_names.h"
 #include "schema/links.h"
 
@@ -17,13 +20,14 @@ namespace sedge::node {
 struct DialMeans {
     Poller& poller;
     PeerNames& names;
-    std::function<void()> on_news;  // asks for a call of take()
+    std::function<void()> on_news;               // asks for a call of take()
+    std::map<std::uint64_t, WireMeter>& meters;  // by link id
 };
 
 class FarDial {
   public:
     // `endpoint` is "HOST:PORT".
-    FarDial(const DialMeans& means, std::string endpoint, RemoteOptions options, std::string_view proxy_password);
+    FarDial(const DialMeans& means, std::string endpoint, const AssignedLink& link);
     ~FarDial();
     FarDial(const FarDial&) = delete;
     FarDial& operator=(const FarDial&) = delete;
@@ -44,6 +48,7 @@ class FarDial {
     std::string first_hop_text() const { return options_.proxy.empty() ? endpoint_ : "the proxy " + options_.proxy; }
 
     const DialMeans& means_;
+    WireMeter& meter_;
     const std::string endpoint_;
     const RemoteOptions options_;
     const std::string proxy_request_;

@@ -42,7 +42,7 @@ class LinkPort::Running final : private gateway::link::Dialer {
   public:
     Running(NetworkThread& network, Poller& poller, gateway::RequestChannel& channel)
         : shared_{network, context_, poller, inbound_, [this] { wake(); }},
-          means_{poller, names_, shared_.on_news},
+          means_{poller, names_, shared_.on_news, meters_},
           runner_(channel, *this) {}
 
     void set_links(const std::vector<AssignedLink>& links) {
@@ -53,6 +53,7 @@ class LinkPort::Running final : private gateway::link::Dialer {
             links_.emplace(link.definition.id, link);
         }
         runner_.set_links(definitions);
+        std::erase_if(meters_, [this](const auto& each) { return !links_.contains(each.first); });
         next_report_ms_ = 0;
         wake();
     }
@@ -87,6 +88,10 @@ class LinkPort::Running final : private gateway::link::Dialer {
         std::size_t partitions = 0;
         for (LinkStatus& status : runner_.status(now.monotonic_ms, now.wall_ms)) {
             for (const LinkTopicStatus& topic : status.topics) partitions += topic.partitions.size();
+            WireMeter& meter = meters_[status.id];
+            status.wire_bytes = meter.total_bytes();
+            status.monthly_wire_bytes =
+                meter.monthly_bytes(now.monotonic_ms, status.wire_bytes, links_.at(status.id).definition.every_ms);
             board.report(now, std::move(status));
         }
         reports_quickly_ = partitions <= kMostQuicklyReportedPartitions;
@@ -96,6 +101,7 @@ class LinkPort::Running final : private gateway::link::Dialer {
     zmq::context_t context_;
     ZmqInbound inbound_;
     PeerNames names_;
+    std::map<std::uint64_t, WireMeter> meters_;
     const FarDealer::Shared shared_;
     const DialMeans means_;
     std::map<std::uint64_t, AssignedLink> links_;  // by id

@@ -18,7 +18,7 @@ LinkSocket::LinkSocket(const FarDealer::Shared& shared, const DialMeans& means, 
       address_(std::move(address)),
       keys_(keys),
       has_proxy_(!link.definition.remote.proxy.empty()),
-      dial_(means, address_, link.definition.remote, link.credentials.proxy_password) {
+      dial_(means, address_, link) {
     advance();
     if (failure_) shared_.on_news();
 }

@@ -12,7 +12,7 @@ namespace sedge::node {
 class LinkWorlds::Stream final : public gateway::link::FarStream {
   public:
     Stream(LinkWorlds& worlds, const AssignedLink& link, std::shared_ptr<FarTls> tls, const std::string& endpoint)
-        : dial_(worlds.means_, endpoint, link.definition.remote, link.credentials.proxy_password),
+        : dial_(worlds.means_, endpoint, link),
           pump_(std::make_shared<StreamPump>(worlds.network_, std::move(tls), endpoint,
                                              [&waker = worlds.waker_] { waker.wake(); })) {
         follow_dial();

@@ -6,6 +6,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <system_error>
@@ -23,6 +24,8 @@ namespace {
 TcpDial::TcpDial(Poller& poller, std::string_view endpoint, std::function<void()> on_done) {
     const auto address = GateDialer::parse(endpoint);
     if (!address) throw_dial_error(EINVAL);
+    constexpr std::uint64_t kTcpHeaderBytes = 32, kIpv4HeaderBytes = 20, kIpv6HeaderBytes = 40;
+    header_bytes_ = kTcpHeaderBytes + (address->protocol().family() == AF_INET ? kIpv4HeaderBytes : kIpv6HeaderBytes);
     fd_ = ::socket(address->protocol().family(), SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd_ < 0) throw_dial_error(errno);
     try {
@@ -66,10 +69,15 @@ TcpDial::Traffic TcpDial::traffic() const {
         std::array<std::uint8_t, 120> before;
         std::uint64_t bytes_acked;
         std::uint64_t bytes_received;
+        std::uint32_t segments_out, segments_in;
+        std::array<std::uint8_t, 56> between;
+        std::uint64_t bytes_sent;  // since 4.19
     } info{};
     socklen_t size = sizeof info;
     if (::getsockopt(fd_, IPPROTO_TCP, TCP_INFO, &info, &size) != 0) return {};
-    return {info.bytes_received, info.bytes_acked};
+    return {info.bytes_received, info.bytes_acked,
+            info.bytes_received + std::max(info.bytes_sent, info.bytes_acked) +
+                header_bytes_ * (std::uint64_t{info.segments_out} + info.segments_in)};
 }
 
 }  // namespace sedge::node

@@ -15,6 +15,7 @@ class TcpDial {
     struct Traffic {
         std::uint64_t received_bytes = 0;
         std::uint64_t acknowledged_bytes = 0;  // by the peer's TCP
+        std::uint64_t wire_bytes = 0;          // in both directions, with retransmissions and the packets' headers
     };
 
     // `endpoint` has a numeric host, as in "tcp://10.0.0.3:7701". `on_done` is called once the connection is made or
@@ -34,6 +35,7 @@ class TcpDial {
 
   private:
     int fd_ = -1;
+    std::uint64_t header_bytes_ = 0;  // of a packet
     bool is_done_ = false;
     std::optional<Poller::Watch> watch_;
 };

@@ -266,4 +266,6 @@ def _decode_info(fields: Fields) -> LinkInfo:
         topics=tuple(map(_decode_topic, status.children("topics"))),
         delivery=status.optional("delivery", str) if any(map(scheme_of, link.remotes)) else "exactly once",
         dead_letters=status.get("dead_letters", int, 0),
+        wire_bytes=status.get("wire_bytes", int, 0),
+        monthly_wire_bytes=status.get("monthly_wire_bytes", int, 0),
     )

@@ -67,6 +67,7 @@ function facts(shown) {
     ["Runs on", shown.node ?? "–"],
     ["Copies", copies(shown)],
     ["Copied", `${format.plural(shown.copied_records, "record")}, ${format.bytes(shown.copied_bytes)}`],
+    ["On the wire", `${format.bytes(shown.wire_bytes)}, or ${format.bytes(shown.monthly_wire_bytes)} a month`],
     ["Sends", shown.every_ms ? `every ${shown.every_ms / 1000} s` : "at once"],
     ["Rate limit", shown.rate_limit ? byteRate(shown.rate_limit) : "none"],
     ["Priority", `${shown.priority}${priorities}`],
