@@ -8,6 +8,7 @@ namespace sedge::node {
 namespace {
 
 constexpr std::uint64_t kLeastBytesPerBatch = 1024;  // of a segment, on average
+constexpr std::uint64_t kMostPaddingBytes = 12u << 20;  // less than a second on an SD card
 constexpr std::uint64_t kLargestRequestBytes = limits::kMaxBatchBytes + 4 * kJournalPageBytes;
 
 }  // namespace
@@ -70,18 +71,24 @@ bool SegmentBudget::is_low(std::uint64_t open_entry_bytes) const {
     return !fits(open_entry_bytes + large, RoomFor::records);
 }
 
+bool SegmentBudget::is_sparse() const { return padding_bytes_ >= std::max({kMostPaddingBytes, 2 * entry_bytes_, 16 * checkpoint_bytes_}); }
+
 void SegmentBudget::on_roll(std::uint64_t now_ms) {
     room_.next_segment_ready = false;
     is_last_ = room_.is_last;
     open_bytes_ = next_bytes();
-    used_bytes_ = checkpoint_bytes_ = batches_ = 0;
+    used_bytes_ = checkpoint_bytes_ = batches_ = entry_bytes_ = padding_bytes_ = 0;
     opened_ms_ = now_ms;
     has_records_ = false;
     is_open_ = true;
 }
 
 void SegmentBudget::on_write(const JournalWrite& write) {
-    used_bytes_ += journal_cost(write, page_bytes_);
+    std::uint64_t bytes = 0;
+    for (const JournalEntry& entry : write.entries) bytes += entry_bytes(entry.payload.size());
+    used_bytes_ += journal_cost_of(bytes, page_bytes_);
+    entry_bytes_ += bytes;
+    if (write.sync) padding_bytes_ += page_bytes_ - bytes % page_bytes_;
     if (write.roll) checkpoint_bytes_ = used_bytes_;
     batches_ += static_cast<std::uint64_t>(
         std::count_if(write.entries.begin(), write.entries.end(), [](const JournalEntry& entry) { return entry.type == EntryType::batch; }));

@@ -52,6 +52,8 @@ class SegmentBudget {
     const JournalRoom& room() const { return room_; }
     bool has_records() const { return has_records_; }
     bool is_older_than(std::uint64_t age_ms, std::uint64_t now_ms) const { return now_ms >= opened_ms_ + age_ms; }
+    // Mostly the empty rests of synced pages, all of which a start after a power cut would have to read.
+    bool is_sparse() const;
     std::uint64_t size_bytes() const { return segment_bytes_; }
     std::uint64_t used_bytes() const { return used_bytes_; }
 
@@ -78,6 +80,7 @@ class SegmentBudget {
     std::uint64_t used_bytes_ = 0;
     std::uint64_t checkpoint_bytes_ = 0;  // of its first write
     std::uint64_t batches_ = 0;
+    std::uint64_t entry_bytes_ = 0, padding_bytes_ = 0;
     std::uint64_t opened_ms_ = 0;  // monotonic
     bool has_records_ = false;
     bool is_dropping_ = false;

@@ -119,7 +119,7 @@ void WriteQueue::roll_after_purge(Now now) {
 
 void WriteQueue::roll_if_old(Now now) {
     const bool is_old = segment_.has_records() && segment_.is_older_than(options_.segment_max_age_ms, now.monotonic_ms);
-    if (is_old && segment_.can_roll(RoomFor::records)) roll(now);
+    if ((is_old || segment_.is_sparse()) && segment_.can_roll(RoomFor::records)) roll(now);
 }
 
 void WriteQueue::open_first_segment(Now now) {

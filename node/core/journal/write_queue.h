@@ -120,7 +120,7 @@ class WriteQueue {
     void roll(Now now);
     // The same, with JournalWrite::follows_purge.
     void roll_after_purge(Now now);
-    // Rolls a segment that holds records and is older than BrokerOptions::segment_max_age_ms.
+    // Rolls a segment that holds records and is older than BrokerOptions::segment_max_age_ms, or that is sparse.
     void roll_if_old(Now now);
     // Begins this incarnation's first segment, unless it is open or the disk has no capacity for it.
     void open_first_segment(Now now);

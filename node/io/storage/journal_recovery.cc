@@ -123,6 +123,8 @@ Result<JournalRecovery::Opened> JournalRecovery::open() {
     const Manifest before = opened.manifest;
     list_unknown_files(is_trusted, opened);
     bool changed = opened.manifest != before;
+    // A rewrite may have numbered the values of an earlier segment anew.
+    if (mark_ && !opened.manifest.segments.empty() && mark_->segment_nonce != opened.manifest.segments.back().nonce) mark_.reset();
     for (SegmentRecord& record : opened.manifest.segments)
         if (Status status = open_segment(record, changed); !status.ok()) return status;
     changed = keep_damaged(opened.manifest) || changed;

@@ -16,6 +16,8 @@ namespace {
 
 // A commit of live traffic may have to wait for the sync of one piece.
 constexpr std::uint64_t kRewrittenPieceBytes = 1U << 20;
+// A damaged header of a value costs all of its entries.
+constexpr std::uint64_t kJoinedValueBytes = 64U << 10;
 // The delay doubles with each failure, so that a failing disk is not worn out by attempts.
 constexpr std::chrono::seconds kFirstRewriteDelay{1};
 constexpr std::chrono::seconds kLongestRewriteDelay{600};
@@ -29,6 +31,33 @@ std::vector<ScannedValue> complete_values(const File& file, const SegmentRecord&
     });
     if (values.size() != record.last_sequence - record.first_sequence + 1) values.clear();
     return values;
+}
+
+// Segments of release 0.1 name no owner, and are recognised by their sequence numbers.
+bool is_worth_joining(const std::vector<ScannedValue>& values) {
+    constexpr std::uint64_t kLeastGainBytes = 256U << 10;
+    std::uint64_t bytes = 0;
+    for (const ScannedValue& value : values) bytes += value.header.size_bytes;
+    return values.front().header.owner != 0 && values.size() * lmdb_page_bytes() >= bytes + kLeastGainBytes;
+}
+
+// Takes the first of `rest`, with the entries of as many further ones as fit into `most_bytes`. The header in `bytes`
+// stays that of the first.
+std::optional<ValueHeader> read_joined(const File& file, std::span<const ScannedValue>& rest, std::uint64_t most_bytes,
+                                       Buffer& bytes) {
+    ValueHeader header = rest.front().header;
+    header.entry_count = 0;
+    bytes.clear();
+    for (; !rest.empty() && (bytes.empty() || bytes.size() + rest.front().header.size_bytes <= most_bytes);
+         rest = rest.subspan(1)) {
+        const std::size_t at = bytes.size(), skipped = at == 0 ? 0 : kValueHeaderBytes;
+        bytes.resize(at + to_size(rest.front().header.size_bytes) - skipped);
+        const MutableBytes part = MutableBytes(bytes).subspan(at);
+        if (file.read_at(rest.front().position + skipped, part) != std::ssize(part)) return std::nullopt;
+        header.entry_count += rest.front().header.entry_count;
+    }
+    header.size_bytes = bytes.size();
+    return header;
 }
 
 }  // namespace
@@ -87,6 +116,7 @@ SegmentRewriter::Outcome SegmentRewriter::rewrite(SegmentRecord record) {
     DiskSpace::Claim claim = hooks_.space.claim(temporary_path_, DiskSpace::Use::segment);
     if (!builder.begin(temporary_path_, record.used_bytes, std::move(claim))) return Outcome::failed;
     if (const Outcome outcome = copy_values(source, values, builder); outcome != Outcome::done) return outcome;
+    record.last_sequence = values.back().header.sequence;
 
     const RebuiltIndex rebuilt = rebuild_index(builder.file(), values);
     if (rebuilt.was_refused) return Outcome::failed;
@@ -98,28 +128,32 @@ SegmentRewriter::Outcome SegmentRewriter::rewrite(SegmentRecord record) {
     return replaced ? Outcome::done : Outcome::failed;
 }
 
-// Moves the position of each value to its place in the new file, and verifies the value there.
+// Replaces the values by those of the new file, and verifies them there.
 SegmentRewriter::Outcome SegmentRewriter::copy_values(const File& source, std::vector<ScannedValue>& values,
                                                       SegmentBuilder& builder) const {
+    const bool joins = is_worth_joining(values);
+    const std::vector<ScannedValue> originals = std::exchange(values, {});
     Buffer bytes;
-    for (std::span rest(values); !rest.empty();) {
-        std::size_t count = 0;
-        for (std::uint64_t piece_bytes = 0; count < rest.size() && piece_bytes < kRewrittenPieceBytes; ++count) {
-            ScannedValue& value = rest[count];
-            bytes.resize(to_size(value.header.size_bytes));
-            if (source.read_at(value.position, bytes) != std::ssize(bytes)) return Outcome::damaged;
-            const auto position = builder.append(value.header.sequence, bytes);
+    for (std::span rest(originals); !rest.empty();) {
+        const std::size_t verified = values.size();
+        for (std::uint64_t piece_bytes = 0; !rest.empty() && piece_bytes < kRewrittenPieceBytes;) {
+            auto header = read_joined(source, rest, joins && !values.empty() ? kJoinedValueBytes : 0, bytes);
+            if (!header) return Outcome::damaged;
+            if (joins) {
+                header->sequence = header->durable_to = originals.front().header.sequence + values.size();
+                write_value_header(*header, bytes);
+            }
+            const auto position = builder.append(header->sequence, bytes);
             if (!position) return Outcome::failed;
-            value.position = *position;
+            values.push_back({*header, *position});
             piece_bytes += round_up(bytes.size(), lmdb_page_bytes());
         }
         if (!builder.sync()) return Outcome::failed;
-        for (const ScannedValue& value : rest.first(count)) {
+        for (const ScannedValue& value : std::span(values).subspan(verified)) {
             const ValueState state = check_value(builder.file(), value);
             if (state != ValueState::intact) return state == ValueState::damaged ? Outcome::damaged : Outcome::failed;
         }
         if (!hooks_.pause()) return Outcome::failed;
-        rest = rest.subspan(count);
     }
     return Outcome::done;
 }

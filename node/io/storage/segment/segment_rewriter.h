@@ -1,8 +1,9 @@
 // Turns sealed segments that lack the named databases into complete LMDB files: those that a crash left open, those
 // that were sealed on a full disk, and those of release 0.1. It runs on the cleaner's thread.
 //
-// A rewrite copies every value unchanged, checkpoint included, into a new file that then takes the segment's name (see
-// JournalWriter::install_rewrite). A segment that does not verify completely is left as it is.
+// A rewrite copies every entry unchanged, checkpoint included, into a new file that then takes the segment's name (see
+// JournalWriter::install_rewrite). A segment that does not verify completely is left as it is. Many small values are
+// joined and numbered anew, since each would take a page.
 #pragma once
 
 #include <chrono>
