@@ -424,12 +424,15 @@ void Node::housekeeping(Now now) {
     plain_->report(now);
     report_limits(now, transport_limits_.uses(clients, peers));
     report_segment_wait(now);
+    const Journal::Statistics journal = journal_->statistics();
+    wear_.update({now.monotonic_ms, journal.bytes_written, journal.bytes_stored});
+    broker_->on_problems("wear", wear_.problems(directory_->identity().node_name));
     broker_->on_problems("tls", certificates_.problems(now.wall_ms, directory_->identity().node_name));
     auto problems = broker_->health(now);
     problem_log_.update(problems);
     if (config_.http || broker_->wants_diagnostics()) {
         auto metrics = broker_->metrics();
-        const auto more = shell_metrics(clients, peers, loop_->statistics(), journal_->statistics());
+        const auto more = shell_metrics(clients, peers, loop_->statistics(), journal);
         metrics.insert(metrics.end(), more.begin(), more.end());
         add_security_metrics({{"client", clients.incoming},
                               {"peer", peers.incoming},

@@ -23,6 +23,7 @@
 #include "node/io/segment_wait.h"
 #include "node/io/storage/data_directory.h"
 #include "node/io/transport_limits.h"
+#include "node/io/wear_watch.h"
 #include "node/io/zmq/client_listener.h"
 
 namespace sedge::node {
@@ -113,6 +114,7 @@ class Node {
     Diagnostics diagnostics_{config_};
     TransportLimits transport_limits_;
     SegmentWait segment_wait_;
+    WearWatch wear_;
     std::unique_ptr<DataDirectory> directory_;  // its lock covers everything below
     std::unique_ptr<TrustedTimeFile> trusted_time_;
     std::unique_ptr<OwnHost> own_host_;  // null if the options name the advertised host

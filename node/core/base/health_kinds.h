@@ -95,6 +95,7 @@ inline constexpr std::array kRows{
     HealthRow{"foreign_segment", Severity::problem, Witness::node, Names::nothing},
     HealthRow{"kept_segments", Severity::problem, Witness::node, Names::nothing},
     HealthRow{"dropping_oldest", Severity::notice, Witness::node, Names::nothing},
+    HealthRow{"disk_wear", Severity::notice, Witness::node, Names::nothing, false, 4},
     HealthRow{"clock_not_synchronised", Severity::notice, Witness::node, Names::any_topic},
     // Limits
     HealthRow{"at_limit", Severity::problem, Witness::node, Names::limit, true},

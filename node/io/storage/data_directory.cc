@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "node/io/config/config_values.h"
+#include "node/io/storage/file_system_check.h"
 #include "node/io/storage/manifest.h"
 #include "node/io/os/process.h"
 
@@ -67,6 +68,7 @@ Result<DataDirectory> DataDirectory::open(const std::string& path, const std::st
     if (!lock.is_open()) return invalid_config("cannot write to the data directory " + path + ": " + std::strerror(errno));
     if (::flock(lock.descriptor(), LOCK_EX | LOCK_NB) != 0)
         return invalid_config("the data directory " + path + " is in use by another sedged; stop it, or give this one its own --data");
+    if (Status status = check_file_system(lock, path); !status.ok()) return status;
     auto identity = read_identity(path, node_name);
     if (!identity.ok()) return identity.status();
     if (identity->mesh_id != kNoMesh && !holds_log(path + "/journal"))
