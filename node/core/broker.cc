@@ -247,6 +247,11 @@ const UserDirectory& Broker::users() const { return parts_->users; }
 
 std::uint64_t Broker::access_version() const { return parts_->users.version() + parts_->mqtt_rules.version() + parts_->client_facts.version(); }
 
+std::uint64_t Broker::mesh_version() const {
+    const Cluster& cluster = parts_->cluster;
+    return !cluster.has_started() ? 0 : 2 * (parts_->catalogue.changes() + cluster.feature_level()) + (cluster.is_alone() ? 0 : 1);
+}
+
 // --- For tests ---
 
 const Catalogue& Broker::catalogue() const { return parts_->catalogue; }

@@ -133,6 +133,8 @@ class Broker {
     const UserDirectory& users() const;
     // Changes whenever a user, a permission or a quota does. The shell then closes the connections of invalid principals.
     std::uint64_t access_version() const;
+    // Changes when a topic comes, grows or goes, when a node first has a peer, and with the feature level.
+    std::uint64_t mesh_version() const;
 
     // --- For tests and the simulator's invariants ---
     struct PartitionView {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "schema/util/next_multiple.h"
+
 namespace sedge::node {
 namespace {
 
@@ -87,6 +89,8 @@ bool EventLoop::turn() {
         for (ClientPort* port : ports_) port->on_access_changed();
         hooks_.access_changed();
     }
+    if (const std::uint64_t version = broker_.mesh_version(); std::exchange(mesh_version_, version) != version)
+        for (ClientPort* port : ports_) port->on_mesh_changed();
     if (now_.monotonic_ms >= next_aside_ms_) look_aside();
     return more_waits;
 }
@@ -194,7 +198,7 @@ void EventLoop::tick() {
         hooks_.housekeeping(now_);
         const std::uint64_t began_ms = std::exchange(now_, clock_.now()).monotonic_ms;
         const std::uint64_t rest_ms = std::min(kHousekeepingRest * (now_.monotonic_ms - began_ms), kMaxHousekeepingRestMs);
-        next_housekeeping_ms_ = began_ms + std::max(options_.housekeeping_interval_ms, rest_ms);
+        next_housekeeping_ms_ = std::max(next_multiple(began_ms, options_.housekeeping_interval_ms), began_ms + rest_ms);
     }
     if (now_.monotonic_ms >= broker_.next_tick_ms()) broker_.on_tick(now_);
 }

@@ -114,6 +114,7 @@ class EventLoop {
     std::size_t fixed_polled_ = 0;  // the rest changes with the links to peers
     std::size_t turn_messages_ = 0;
     std::uint64_t access_version_ = 0;
+    std::uint64_t mesh_version_ = 0;
     WriteToken appended_;
     WriteToken durable_;
     bool is_at_disk_ = false;         // the loop's thread; only the standby sees it true

@@ -16,6 +16,8 @@
 #include <mutex>
 #include <thread>
 
+#include "node/io/os/file.h"
+
 namespace sedge::node {
 
 class LoopStandby {
@@ -35,15 +37,19 @@ class LoopStandby {
     bool come_back();
 
   private:
+    void set_timer(std::chrono::milliseconds delay);
     void watch();
 
     const std::function<void()> iterate_;
     const std::function<void()> wake_;
     std::mutex mutex_;
     std::condition_variable changed_;
+    File timer_;  // a timerfd, which can be set and cleared without waking the thread that waits for it
     std::uint64_t absences_ = 0;
+    std::uint64_t timed_absence_ = 0;  // 0: the timer does not run
+    std::uint64_t left_ms_ = 0;
     std::atomic<bool> is_away_{false};  // written under the mutex
-    bool is_parked_ = false;            // no timer runs between rare calls
+    bool is_rare_ = false;              // such a call clears the timer; frequent ones spare that system call
     bool is_standing_in_ = false;
     bool is_ending_ = false;
     std::thread thread_;

@@ -6,6 +6,7 @@
 #include "node/core/base/feature_level.h"
 #include "node/core/base/random.h"
 #include "node/core/health/topic_metrics.h"
+#include "schema/util/next_multiple.h"
 
 namespace sedge::node {
 namespace {
@@ -45,7 +46,7 @@ void Monitor::on_start(const Startup& startup) {
 
 void Monitor::on_tick(Now now) {
     if (!lifecycle_.is_shutting_down() && now.monotonic_ms >= next_check_ms_) {
-        next_check_ms_ = now.monotonic_ms + LogEnds::kIntervalMs;
+        next_check_ms_ = next_multiple(now.monotonic_ms, LogEnds::kIntervalMs);
         integrity_.check_files();
         check_producer_limit();
         track_group_lag(now);

@@ -5,6 +5,7 @@
 #include "node/core/base/errors.h"
 #include "node/core/base/mesh_limits.h"
 #include "node/core/links/link_placement.h"
+#include "schema/util/next_multiple.h"
 
 namespace sedge::node {
 
@@ -21,7 +22,10 @@ LinkAssignment::LinkAssignment(const BrokerOptions& options, const Lifecycle& li
 
 void LinkAssignment::review(Now now) {
     const bool has_links = !directory_.all().empty();
-    next_review_ms_ = has_links ? now.monotonic_ms + kReviewIntervalMs : UINT64_MAX;
+    next_review_ms_ = has_links
+                          ? next_multiple(now.monotonic_ms, is_running_ && cluster_.is_alone() ? kLoneReviewIntervalMs
+                                                                                               : kReviewIntervalMs)
+                          : UINT64_MAX;
     // A node that has reached no majority since its start does not gossip, so it never learns that its peers are dead.
     const bool is_stranded =
         !lifecycle_.may_gossip() && now.monotonic_ms >= lifecycle_.started_ms() + mesh_limits::kUnknownIsDeadMs;

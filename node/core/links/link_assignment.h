@@ -15,7 +15,7 @@ namespace sedge::node {
 
 class LinkAssignment final : public LinkBoard {
   public:
-    static constexpr std::uint64_t kReviewIntervalMs = 250;
+    static constexpr std::uint64_t kReviewIntervalMs = 250, kLoneReviewIntervalMs = 1'000;
 
     LinkAssignment(const BrokerOptions& options, const Lifecycle& lifecycle, const Cluster& cluster,
                    LinkKeyring& keyring, const LinkDirectory& directory, LinkStatuses& statuses,

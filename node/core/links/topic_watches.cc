@@ -5,6 +5,7 @@
 #include "node/core/base/set_digest.h"
 #include "schema/links.h"
 #include "schema/topics/topic_pattern.h"
+#include "schema/util/next_multiple.h"
 
 namespace sedge::node {
 namespace {
@@ -70,7 +71,7 @@ void TopicWatches::on_tick(Now now) {
     if (now.monotonic_ms < next_tick_ms()) return;
     const bool looks = now.monotonic_ms >= look_ms_ || has_news();
     seen_changes_ = catalogue_.changes();
-    if (looks) look_ms_ = now.monotonic_ms + kLookAtWatchesMs;
+    if (looks) look_ms_ = next_multiple(now.monotonic_ms, kLookAtWatchesMs);
     states_.clear();
     due_ms_ = UINT64_MAX;
     watches_.remove_if([&](const Watch& each) {

@@ -11,6 +11,7 @@
 #include "node/core/log/topic/topic_register.h"
 #include "node/core/membership/join_message.h"
 #include "schema/request.h"
+#include "schema/util/next_multiple.h"
 
 namespace sedge::node {
 
@@ -52,7 +53,7 @@ DiskMark StartupFencing::reported_disk_mark() const {
 void StartupFencing::on_tick(Now now) {
     assert(check_in_.has_value() == (lifecycle_.stage() == Stage::checking));
     if (now.monotonic_ms >= next_rejoin_ms_) {
-        next_rejoin_ms_ = now.monotonic_ms + mesh_limits::kJoinAgainMs;
+        next_rejoin_ms_ = next_multiple(now.monotonic_ms + mesh_limits::kJoinAgainMs / 2, mesh_limits::kJoinAgainMs);
         // The peers' addresses have changed, this node has lost them, or another process has taken its place.
         const bool is_isolated = cluster_.membership().living() <= 1;
         if (is_isolated && lifecycle_.stage() == Stage::claiming && !is_acceptor_needed()) {

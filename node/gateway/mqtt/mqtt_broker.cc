@@ -103,6 +103,8 @@ void MqttBroker::on_access_changed() {
     parts_->host.on_access_changed();
 }
 
+void MqttBroker::on_mesh_changed() { parts_->services.mesh.on_mesh_changed(); }
+
 std::uint64_t MqttBroker::poll() {
     if (parts_->services.context.restart_cause()) restart();
     EngineContext& context = parts_->services.context;
@@ -113,6 +115,7 @@ std::uint64_t MqttBroker::poll() {
     do {
         parts_->poll_once();
     } while (parts_->has_work());
+    parts_->host.set_timers();
     parts_->services.feeds.trim();
     context.is_due(std::max(context.linger.due_ms(), context.now_ms() + 1));
     if (context.tasks.has_yielded()) context.is_due(context.now_ms() + 1);

@@ -39,6 +39,8 @@ class MqttBroker {
 
     // A user, a permission or an MQTT rule of the mesh has changed.
     void on_access_changed();
+    // The node has other topics or partitions, its first peer, or another feature level.
+    void on_mesh_changed();
 
     // Sends packets and starts requests. Call it after events and responses, best once after many of them, since the
     // publishes between two calls share a batch. Then take the channel's requests. Returns the monotonic time of the

@@ -11,6 +11,7 @@
 #include "node/io/link/link_socket.h"
 #include "node/io/link/link_world.h"
 #include "node/io/link/mesh_sealer.h"
+#include "schema/util/next_multiple.h"
 
 namespace sedge::node {
 namespace {
@@ -18,6 +19,7 @@ namespace {
 constexpr std::uint64_t kLinkReportMs = 1'000;
 // While a link connects or the first records move, its status is worth having sooner.
 constexpr std::uint64_t kLinkQuickReportMs = 100;
+constexpr int kPromptReports = 3;  // in a second
 constexpr std::size_t kMostQuicklyReportedPartitions = 1'000;
 
 std::optional<ClientKeys> client_keys_of(const AssignedLink& link) {
@@ -64,8 +66,12 @@ class LinkPort::Running final : private gateway::link::Dialer {
     // The poll before each report also lets a socket notice that its host name has been resolved.
     void turn(Now now, LinkBoard& board) {
         if (now.monotonic_ms < next_turn_ms()) return;
-        if (std::exchange(has_news_, false) && reports_quickly_)
-            next_report_ms_ = std::min(next_report_ms_, now.monotonic_ms + kLinkQuickReportMs);
+        // The responses to the surveys of each second are reported without a wake-up of their own.
+        if (std::exchange(has_news_, false) && reports_quickly_) {
+            const bool is_prompt = prompt_reports_left_ > 0;
+            prompt_reports_left_ -= is_prompt ? 1 : 0;
+            next_report_ms_ = std::min(next_report_ms_, now.monotonic_ms + (is_prompt ? 0 : kLinkQuickReportMs));
+        }
         next_poll_ms_ = runner_.poll(now.monotonic_ms);
         if (now.monotonic_ms >= next_report_ms_) report(now, board);
     }
@@ -95,7 +101,9 @@ class LinkPort::Running final : private gateway::link::Dialer {
             board.report(now, std::move(status));
         }
         reports_quickly_ = partitions <= kMostQuicklyReportedPartitions;
-        next_report_ms_ = now.monotonic_ms + kLinkReportMs;
+        if (std::exchange(reported_second_, now.monotonic_ms / kLinkReportMs) != now.monotonic_ms / kLinkReportMs)
+            prompt_reports_left_ = kPromptReports;
+        next_report_ms_ = next_multiple(now.monotonic_ms, kLinkReportMs);
     }
 
     zmq::context_t context_;
@@ -110,7 +118,8 @@ class LinkPort::Running final : private gateway::link::Dialer {
     bool has_news_ = false;
     bool reports_quickly_ = true;
     std::uint64_t next_poll_ms_ = 0;
-    std::uint64_t next_report_ms_ = 0;
+    std::uint64_t next_report_ms_ = 0, reported_second_ = 0;
+    int prompt_reports_left_ = 0;
 };
 
 LinkPort::LinkPort(NetworkThread& network, LinkBoard& board) : network_(network), board_(board) {}

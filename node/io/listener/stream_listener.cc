@@ -28,9 +28,9 @@ ThreadedPort::Hooks StreamListener::port_hooks() {
             if (!is_stopped_) (this->*method)(arguments...);
         };
     };
-    return {unless_stopped(&StreamListener::on_response), unless_stopped(&StreamListener::on_revoked),
-            unless_stopped(&StreamListener::on_over_quota), unless_stopped(&StreamListener::on_drain),
-            unless_stopped(&StreamListener::on_access_changed)};
+    return {unless_stopped(&StreamListener::on_response),       unless_stopped(&StreamListener::on_revoked),
+            unless_stopped(&StreamListener::on_over_quota),     unless_stopped(&StreamListener::on_drain),
+            unless_stopped(&StreamListener::on_access_changed), unless_stopped(&StreamListener::on_mesh_changed)};
 }
 
 ClientPort* StreamListener::attach(Broker& broker, const std::string& mesh_id) {

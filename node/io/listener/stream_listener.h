@@ -91,6 +91,7 @@ class StreamListener {
     virtual void on_over_quota(std::uint64_t client) = 0;
     virtual void on_drain() = 0;
     virtual void on_access_changed() {}
+    virtual void on_mesh_changed() {}
     // Closes all connections at once.
     virtual void on_stop() = 0;
 

@@ -34,6 +34,7 @@ class ThreadedPort final : public ClientPort {
         std::function<void(std::uint64_t client)> on_over_quota;  // its user may have fewer connections now
         std::function<void()> on_drain;                           // the node is stopping; respond with report_drained()
         std::function<void()> on_access_changed;                  // a user or a permission has changed; may be empty
+        std::function<void()> on_mesh_changed{};
     };
 
     // The arguments must outlive the port, and the gateway's thread must have ended before it is destroyed.
@@ -75,6 +76,9 @@ class ThreadedPort final : public ClientPort {
     std::vector<int> event_fds() const override { return {}; }
     void maintain() override {}
     void on_access_changed() override;
+    void on_mesh_changed() override {
+        if (hooks_.on_mesh_changed) gateway_thread_.post(hooks_.on_mesh_changed);
+    }
     void on_feature_level(std::uint32_t level) override { feature_level_.store(level, std::memory_order_relaxed); }
     void on_age_clock(const AgeClock& clock) override {
         wall_offset_ms_.store(clock.wall_offset_ms, std::memory_order_relaxed);

@@ -152,6 +152,11 @@ void MqttListener::on_access_changed() {
     schedule_turn();
 }
 
+void MqttListener::on_mesh_changed() {
+    engine_->on_mesh_changed();
+    schedule_turn();
+}
+
 void MqttListener::disconnect(Number number, Reason reason) {
     engine_->disconnect(number, reason);
     schedule_turn();

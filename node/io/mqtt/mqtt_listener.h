@@ -46,6 +46,7 @@ class MqttListener final : public StreamListener, private gateway::mqtt::MqttEnv
     void on_revoked(Number number) override { disconnect(number, gateway::mqtt::Reason::not_authorized); }
     void on_over_quota(Number number) override { disconnect(number, gateway::mqtt::Reason::quota_exceeded); }
     void on_access_changed() override;
+    void on_mesh_changed() override;
     void on_drain() override;
     void on_stop() override;
 

@@ -46,6 +46,8 @@ class ClientPort {
     // The mesh's feature level, after each loop iteration.
     virtual void on_feature_level(std::uint32_t /*level*/) {}
     virtual void on_age_clock(const AgeClock& /*clock*/) {}
+    // See Broker::mesh_version().
+    virtual void on_mesh_changed() {}
     // For a port that makes requests of its own. Called at the start of each loop iteration, and by next_turn_ms().
     virtual void on_turn(Now /*now*/) {}
     virtual std::uint64_t next_turn_ms() const { return UINT64_MAX; }

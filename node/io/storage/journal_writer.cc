@@ -25,6 +25,8 @@ constexpr std::uint64_t kValueBytes = 768u << 10;
 // wait for would have to write them.
 constexpr std::chrono::seconds kGatherFor{30}, kGatherManyFor{1};
 constexpr std::uint64_t kManyBytes = 256u << 10;
+// An idle node's running time is left to the kernel's own writeback for so long.
+constexpr std::chrono::seconds kGatherTimeFor{900};
 // The writer is busy once about so many syncs in a row were each wanted this soon after the one before.
 constexpr unsigned kBusySyncs = 16;
 constexpr auto kPromptWithin = std::chrono::milliseconds(2);
@@ -60,6 +62,7 @@ bool JournalWriter::write(std::span<const JournalWrite> group) {
         const bool is_first = each.roll && !std::exchange(has_checkpoint_, true);
         for (const JournalEntry& entry : each.entries) {
             topics_.apply(entry);
+            if (entry.type != EntryType::running_time && !std::exchange(has_unsynced_state_, true)) unsynced_since_ = Clock::now();
             if (is_first && entry.type == EntryType::checkpoint) note_empty_logs();
             if (is_first && entry.type == EntryType::compacted) note_copy_ends(entry);
         }
@@ -111,7 +114,7 @@ void JournalWriter::note_pace() {
 }
 
 Clock::duration JournalWriter::until_lazy_sync() const {
-    const auto delay = unsynced_bytes_ < kManyBytes ? kGatherFor : kGatherManyFor;
+    const auto delay = !has_unsynced_state_ ? kGatherTimeFor : unsynced_bytes_ < kManyBytes ? kGatherFor : kGatherManyFor;
     return std::max<Clock::duration>(unsynced_since_ + delay - Clock::now(), Clock::duration::zero());
 }
 
@@ -136,6 +139,7 @@ void JournalWriter::sync() {
 
 void JournalWriter::begin_sync() {
     syncing_ = {written_to(), segment_->take_unsynced()};
+    has_unsynced_state_ = false;
     unsynced_bytes_ = 0;
 }
 

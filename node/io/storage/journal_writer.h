@@ -102,6 +102,7 @@ class JournalWriter {
     Sync syncing_;  // the one under way, or the last
     std::chrono::steady_clock::time_point unsynced_since_;
     std::uint64_t unsynced_bytes_ = 0;  // that no sync has begun for
+    bool has_unsynced_state_ = false;   // among those is more than running time
     std::chrono::steady_clock::time_point synced_at_;
     std::uint64_t vouched_to_ = 0;  // the newest commit that a later value or the mark calls durable
     unsigned prompt_syncs_ = 0;     // see note_pace()

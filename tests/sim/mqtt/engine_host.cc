@@ -142,6 +142,8 @@ void EngineHost::follow_access() {
     const std::uint64_t version = node.broker().access_version();
     if (std::exchange(access_version_, version) != version)
         post([](mq::MqttBroker& broker) { broker.on_access_changed(); });
+    if (const std::uint64_t mesh = node.broker().mesh_version(); std::exchange(mesh_version_, mesh) != mesh)
+        post([](mq::MqttBroker& broker) { broker.on_mesh_changed(); });
 }
 
 mq::MqttTime EngineHost::now() {

@@ -139,7 +139,7 @@ class EngineHost final : public std::enable_shared_from_this<EngineHost>, privat
     std::map<std::uint64_t, std::size_t> delayed_batches_;  // by the term of their partition
     mq::ConnectionNumber last_connection_ = 0;
     std::uint64_t wake_us_ = kNever;
-    std::uint64_t access_version_ = 0;
+    std::uint64_t access_version_ = 0, mesh_version_ = 0;
 };
 
 }  // namespace sedge::sim

@@ -4,6 +4,7 @@
 #include <cassert>
 
 #include "node/core/base/errors.h"
+#include "schema/util/next_multiple.h"
 
 namespace sedge::node {
 namespace {
@@ -158,7 +159,7 @@ void FetchManyService::watch(Now now, Gathering& gathering) {
         if (const Partition* partition = partition_of(catalogue_, request))
             watches_.add(gathering.number, partition->id, request.offset, gathering.parts.isolation());
     }
-    gathering.check_ms = std::min(gathering.deadline_ms, now.monotonic_ms + kRouteCheckMs);
+    gathering.check_ms = std::min(gathering.deadline_ms, next_multiple(now.monotonic_ms, kRouteCheckMs));
     checks_.insert({gathering.check_ms, gathering.number});
 }
 

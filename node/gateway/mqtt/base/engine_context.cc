@@ -59,6 +59,7 @@ void TaskQueue::run() {
         if (found == tasks_.end()) continue;
         EngineTask& task = *found->second;
         task.is_ready_ = false;
+        ++runs_;
         task.advance();
     }
 }

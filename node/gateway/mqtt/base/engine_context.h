@@ -62,6 +62,8 @@ class TaskQueue {
     void wake_yielded();
     bool has_yielded() const { return !yielded_.empty(); }
     bool has_ready() const { return !ready_.empty(); }
+    bool has_waiting() const { return !waiting_.empty(); }
+    std::uint64_t runs() const { return runs_; }
     // Runs the tasks that are ready now.
     void run();
 
@@ -74,6 +76,7 @@ class TaskQueue {
     std::vector<TaskNumber> waiting_;
     std::vector<TaskNumber> yielded_;
     TaskNumber last_number_ = 0;
+    std::uint64_t runs_ = 0;
 };
 
 struct MemoryAccounts {
@@ -97,6 +100,7 @@ class EngineContext {
     MessageAges ages{*this};
     LingerRound linger;  // one for all topics, so that a record and its retained copy leave together
     bool is_stopping = false;
+    bool is_alone = false;  // in its mesh
     // All nodes of the mesh read the records that release 0.3 has added to the sessions' topic.
     bool is_mesh_upgraded = false;
     bool is_storing_down = false;     // some queue of publishes is
@@ -122,6 +126,10 @@ class EngineContext {
         return linger.join(now_ms(), wall_ms(), is_stopping ? 0 : policy.linger_ms, bytes);
     }
 
+    // For a fetch that follows one without records. A single node loses no fetch, so its waits may grow.
+    std::uint32_t next_wait_ms(std::uint32_t usual_ms, std::uint32_t last_ms) const {
+        return is_alone ? std::clamp(2 * last_ms, usual_ms, limits::kMaxFetchWaitMs) : usual_ms;
+    }
     // The present, or a time so long ago.
     Moment moment(std::uint64_t ago_ms = 0) const;
     // No more than has really passed, whatever the wall clocks have shown.

@@ -14,6 +14,8 @@ namespace sedge::gateway::mqtt {
 namespace {
 
 constexpr std::uint64_t kMetadataEveryMs = 1'000;
+// A single node tells its engine of each change.
+constexpr std::uint64_t kLoneMetadataEveryMs = 30'000;
 constexpr std::uint64_t kGrowthRetryMs = 5'000;
 // A record is larger than its packet, by the names of its headers.
 constexpr std::size_t kRecordOverheadBytes = 32U << 10;
@@ -391,7 +393,10 @@ void MeshView::poll() {
     for (auto& [name, topic] : topics_) topic.poll();
     if (!are_rules_current_ && !rules_call_.is_pending() && context_.is_due(rules_retry_.due_ms()))
         rules_call_.start(ListMqttRulesRequest{}, [this](const Reply& reply) { on_rules(reply); });
-    if (call_.is_pending() || !context_.is_due(next_metadata_ms_)) return;
+    const bool can_rest = next_metadata_ms_ != 0 && !has_mesh_changed_;
+    if (call_.is_pending() || !context_.is_due(std::max(next_metadata_ms_, can_rest ? can_rest_until_ms_ : 0))) return;
+    has_mesh_changed_ = false;
+    can_rest_until_ms_ = 0;
     MetadataRequest request;
     for (const auto& [name, topic] : topics_) request.topics.emplace_back(name);
     next_metadata_ms_ = kNeverMs;
@@ -405,6 +410,9 @@ void MeshView::on_metadata(const Reply& reply) {
         std::min(next_metadata_ms_, context_.now_ms() + (metadata != nullptr ? kMetadataEveryMs : kTickMs));
     if (metadata == nullptr) return list_nodes();
     on_nodes(metadata->nodes);
+    const auto is_settled = [](const auto& each) { return !each.second.is_looking_up(); };
+    if (is_only_member() && std::ranges::all_of(topics_, is_settled))
+        can_rest_until_ms_ = context_.now_ms() + kLoneMetadataEveryMs;
     for (const TopicInfo& info : metadata->topics) {
         if (const auto found = topics_.find(info.name); found != topics_.end())
             found->second.on_metadata(info, storing_nodes_);
@@ -449,6 +457,7 @@ void MeshView::on_nodes(const std::vector<NodeInfo>& nodes) {
         if (takes_replicas(node)) ++storing_nodes_;
     }
     std::ranges::sort(living_);
+    context_.is_alone = is_only_member();
     // A node that was replaced is listed beside its successor.
     std::erase_if(stopped_, [&](const std::string& node) { return is_alive(node) && writers.contains(node); });
     routes_.set_writers(std::move(writers), std::move(unheard), context_.options.node_name,

@@ -173,6 +173,7 @@ class MeshView {
     const Routes::Rules& rules_of_mesh() const { return rules_of_mesh_; }
     void set_rules_of_mesh(Routes::Rules rules);
     void on_access_changed();
+    void on_mesh_changed() { has_mesh_changed_ = true; }
     // Rises when the wanted rules or a topic have changed.
     std::uint64_t version() const { return context_.topic_changes + rules_changes_; }
 
@@ -222,6 +223,8 @@ class MeshView {
     MappedTopic* default_ = nullptr;
     RequestChannel::Call call_, nodes_call_;
     std::uint64_t next_metadata_ms_ = 0;
+    std::uint64_t can_rest_until_ms_ = 0;
+    bool has_mesh_changed_ = false;
     std::vector<std::string> living_;  // sorted
     std::map<std::string, std::uint64_t, std::less<>> dead_since_ms_;
 };

@@ -46,6 +46,8 @@ class ClientSession final : public LeaseHolder, private PacketHandler {
     void on_peer_gone();
     void on_access_changed();
     void on_tick();
+    // Until then on_tick() has nothing to do, unless the session has an event.
+    std::uint64_t next_tick_ms() const;
     void close(Reason reason);
     // Frees its input at once, too.
     void evict(std::string_view cause);

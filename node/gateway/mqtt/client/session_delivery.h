@@ -25,6 +25,7 @@ class SessionDelivery final : private FeedTarget, private ShareMember {
     void on_tick();
     // The client has completed a delivery.
     void on_progress() { has_changed_ = true; }
+    bool owes_checkpoint() const { return has_changed_ && core_.is_persistent(); }
     void on_subscribed();
     void on_access_changed() { must_check_shares_ = true; }
     // The connection has ended.

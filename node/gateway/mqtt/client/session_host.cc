@@ -13,12 +13,14 @@ namespace {
 // that usually one node acts and a device that reconnects comes first.
 constexpr std::uint64_t kReapGraceMs = 2'000;
 constexpr std::uint64_t kReapStaggerMs = 1'000;
+constexpr std::uint64_t kLongestReapPauseMs = 10'000;  // a clock that is confirmed may age the sessions at once
 constexpr std::size_t kMaxReapedAtOnce = 2'000;
 constexpr std::size_t kSessionsReapedPerMs = 50;
 
 }  // namespace
 
 void SessionHost::add(ConnectionNumber connection) {
+    ++other_events_;
     auto session = std::make_unique<ClientSession>(services_, static_cast<SessionOwner&>(*this), connection);
     by_connection_[connection] = session.get();
     if (services_.context.is_stopping) session->wake();
@@ -45,6 +47,8 @@ void SessionHost::limit_input() {
 }
 
 void SessionHost::on_access_changed() {
+    ++other_events_;
+    has_access_changed_ = true;  // the users are known only a moment later
     for (const auto& [number, session] : sessions_) session->on_access_changed();
 }
 
@@ -68,18 +72,39 @@ void SessionHost::poll() {
     } else if (std::exchange(unsent_full_since_ms_, kNeverMs) != kNeverMs) {
         context.tasks.wake_waiting();
     }
-    if (!sessions_.empty() && context.is_due(next_tick_ms_)) tick();
-    if (!services_.table.sessions().empty() && !context.is_stopping && context.is_due(next_reap_ms_)) reap();
+    if (!sessions_.empty() && is_due(ticks_)) tick();
+    if (!services_.table.sessions().empty() && !context.is_stopping && is_due(reaping_)) reap();
+}
+
+std::uint64_t SessionHost::events() const {
+    const EngineContext& context = services_.context;
+    return context.tasks.runs() + context.counters.sent_messages + services_.table.tail().position() + other_events_;
+}
+
+// A poll for another reason may have changed what no event counts, so it brings a review too.
+bool SessionHost::is_due(const Review& review) {
+    EngineContext& context = services_.context;
+    context.is_due(std::max(review.earliest_ms, review.seen_events == events() ? review.deadline_ms : 0));
+    return context.now_ms() >= review.earliest_ms;
+}
+
+void SessionHost::set_timers() {
+    if (!sessions_.empty()) is_due(ticks_);
+    if (!services_.table.sessions().empty()) is_due(reaping_);
 }
 
 // Waiting tasks are woken too, so that they notice their deadlines.
 void SessionHost::tick() {
     EngineContext& context = services_.context;
-    context.is_due(next_tick_ms_ = context.now_ms() + kTickMs);
+    const bool is_busy = context.tasks.has_waiting() || unsent_full_since_ms_ != kNeverMs;
+    ticks_ = {context.now_ms() + kTickMs, is_busy ? 0 : kNeverMs, events()};
     context.tasks.wake_waiting();
     if (unsent_full_since_ms_ != kNeverMs && context.now_ms() >= unsent_full_since_ms_ + kUnsentAtLimitMs)
         limit_output();
-    for (const auto& [number, session] : sessions_) session->on_tick();
+    for (const auto& [number, session] : sessions_) {
+        session->on_tick();
+        ticks_.deadline_ms = std::min(ticks_.deadline_ms, session->next_tick_ms());
+    }
 }
 
 // It frees a quarter of the budget, so that the other clients get more than one message each before it is full again.
@@ -99,15 +124,19 @@ void SessionHost::limit_output() {
 void SessionHost::reap() {
     EngineContext& context = services_.context;
     SessionTable& table = services_.table;
-    context.is_due(next_reap_ms_ = context.now_ms() + kTickMs + table.sessions().size() / kSessionsReapedPerMs);
+    reaping_ = {context.now_ms() + kTickMs + table.sessions().size() / kSessionsReapedPerMs, 0, events()};
     const std::optional<std::uint64_t> in_touch_since_ms = table.tail().in_touch_since_ms();
     if (!in_touch_since_ms) return;
+    std::uint64_t rest_ms = context.is_alone && !std::exchange(has_access_changed_, false) ? kLongestReapPauseMs : 0;
     for (const auto& [id, rows] : table.sessions()) {
         if (sessions_.size() - by_connection_.size() >= kMaxReapedAtOnce) return;
-        if (services_.writer.find(id) != nullptr || !is_due(id, rows.back().header(), *in_touch_since_ms)) continue;
+        if (services_.writer.find(id) != nullptr) continue;
+        if (rest_ms != 0) rest_ms = std::min(rest_ms, table.until_due_ms(id));
+        if (!is_due(id, rows.back().header(), *in_touch_since_ms)) continue;
         auto session = std::make_unique<ClientSession>(services_, static_cast<SessionOwner&>(*this), id);
         sessions_.emplace(session->number(), std::move(session));
     }
+    reaping_.deadline_ms = context.now_ms() + rest_ms;
 }
 
 // This node has no lease on the session.

@@ -33,8 +33,17 @@ class SessionHost final : private SessionOwner {
     std::size_t connections() const { return by_connection_.size(); }
 
     void poll();
+    // Call it at the end of the engine's poll.
+    void set_timers();
 
   private:
+    // Looks at all sessions. While nothing happens, it sets no timer before their earliest deadline.
+    struct Review {
+        std::uint64_t earliest_ms = 0, deadline_ms = 0, seen_events = 0;
+    };
+
+    std::uint64_t events() const;
+    bool is_due(const Review& review);
     void on_retired(TaskNumber session) override { retired_.push_back(session); }
     void tick();
     void limit_output();
@@ -46,8 +55,9 @@ class SessionHost final : private SessionOwner {
     std::map<TaskNumber, std::unique_ptr<ClientSession>> sessions_;
     std::unordered_map<ConnectionNumber, ClientSession*> by_connection_;
     std::vector<TaskNumber> retired_;
-    std::uint64_t next_tick_ms_ = 0;
-    std::uint64_t next_reap_ms_ = 0;
+    Review ticks_, reaping_;
+    std::uint64_t other_events_ = 0;
+    bool has_access_changed_ = false;
     std::uint64_t unsent_full_since_ms_ = kNeverMs;
 };
 

@@ -236,8 +236,10 @@ void TopicFeed::poll_live(Partition& partition) {
         !context_.is_due(partition.live_retry.due_ms()))
         return;
     if (partition.found_end < partition.wanted_end) return find_live_end(partition);
-    partition.live_call.start(RecordChunk::request(name(), partition.index, partition.live_position, kLiveWaitMs),
-                              [this, &partition, version = mesh_.routes().version()](const Reply& reply) {
+    const std::uint32_t wait_ms = context_.next_wait_ms(kLiveWaitMs, std::exchange(partition.waited_ms, 0));
+    partition.live_call.start(RecordChunk::request(name(), partition.index, partition.live_position, wait_ms),
+                              [this, &partition, wait_ms, version = mesh_.routes().version()](const Reply& reply) {
+                                  if (reply.frames.empty()) partition.waited_ms = wait_ms;
                                   on_live_reply(partition, version, reply);
                               });
 }

@@ -118,6 +118,7 @@ class TopicFeed {
         RequestChannel::Call live_call;
         RequestChannel::Call load_call;
         Retry live_retry;
+        std::uint32_t waited_ms = 0;  // by the last fetch, if it found nothing
         Retry load_retry;
         std::unique_ptr<Held> live_chunk;
         std::unique_ptr<Held> loaded_chunk;

@@ -1,12 +1,13 @@
 #include "node/gateway/mqtt/store/log_tail.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace sedge::gateway::mqtt {
 namespace {
 
 constexpr std::uint32_t kTailWaitMs = 2'000;
-constexpr std::uint64_t kOutOfTouchMs = kTailWaitMs + 1'000;
+constexpr std::uint64_t kLateResponseMs = 1'000;
 
 }  // namespace
 
@@ -19,8 +20,10 @@ LogTail::LogTail(EngineContext& context, MappedTopic& topic, OnRecord on_record)
       sync_(context.channel, Isolation::uncommitted),
       stable_sync_(context.channel, Isolation::committed) {}
 
+std::uint64_t LogTail::out_of_touch_ms() const { return std::max(wait_ms_, kTailWaitMs) + kLateResponseMs; }
+
 std::optional<std::uint64_t> LogTail::in_touch_since_ms() const {
-    return context_.now_ms() < last_touch_ms_ + kOutOfTouchMs ? first_touch_ms_ : std::nullopt;
+    return context_.now_ms() < last_touch_ms_ + out_of_touch_ms() ? first_touch_ms_ : std::nullopt;
 }
 
 void LogTail::poll() {
@@ -30,12 +33,13 @@ void LogTail::poll() {
     if (check_ && !has_same_history()) return;
     // A forwarded fetch may be lost, and its time-out is long. The second one may take its time, as on a slow line.
     const bool seems_lost = fetch_call_.is_pending() && context_.is_due(lost_at_ms_);
-    if (seems_lost) fetch_call_.cancel();
+    if (seems_lost || (wait_ms_ > kTailWaitMs && !context_.is_alone)) fetch_call_.cancel();
     if (fetch_call_.is_pending() || !context_.is_due(fetch_retry_.due_ms())) return;
-    lost_at_ms_ = seems_lost ? kNeverMs : context_.now_ms() + kOutOfTouchMs;
-    context_.is_due(lost_at_ms_);
     const bool is_at_end = first_touch_ms_ && position_ == confirmed_position_;
-    fetch_call_.start(RecordChunk::request(topic_.name(), 0, position_, is_at_end ? kTailWaitMs : 0),
+    wait_ms_ = is_at_end ? context_.next_wait_ms(kTailWaitMs, wait_ms_) : 0;
+    lost_at_ms_ = seems_lost ? kNeverMs : context_.now_ms() + out_of_touch_ms();
+    context_.is_due(lost_at_ms_);
+    fetch_call_.start(RecordChunk::request(topic_.name(), 0, position_, wait_ms_),
                       [this](const Reply& reply) { on_fetched(reply); });
 }
 
@@ -107,7 +111,7 @@ void LogTail::poll_sync(Sync& sync) {
         sync.retry.on_success();
         sync.end = std::get<ListOffsetsResponse>(reply.body).offset.value;
         // The leader responds again, so a request that it has left unanswered for long is probably lost.
-        if (!is_loaded_ || reply.now_ms < last_touch_ms_ + kOutOfTouchMs) return;
+        if (!is_loaded_ || reply.now_ms < last_touch_ms_ + out_of_touch_ms()) return;
         fetch_call_.cancel();
         history_.ask_again();
     });

@@ -52,6 +52,7 @@ class LogTail {
         std::optional<std::uint64_t> end;
     };
 
+    std::uint64_t out_of_touch_ms() const;
     void on_fetched(const Reply& reply);
     bool has_same_history();
     void demand_restart();
@@ -70,6 +71,7 @@ class LogTail {
     bool is_loaded_ = false;
     std::optional<std::uint64_t> first_touch_ms_;
     std::uint64_t last_touch_ms_ = 0;
+    std::uint32_t wait_ms_ = 0;  // of the last fetch
     std::uint64_t lost_at_ms_ = kNeverMs;
     std::uint32_t epoch_ = 0;  // no record below position_ has a higher one
     LogHistory history_;

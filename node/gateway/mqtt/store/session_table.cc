@@ -82,6 +82,12 @@ std::optional<std::uint64_t> SessionTable::overdue_ms(std::string_view id) const
     return age_ms >= due_ms ? std::optional(age_ms - due_ms) : std::nullopt;
 }
 
+std::uint64_t SessionTable::until_due_ms(std::string_view id) const {
+    const auto found = absences_.find(id);
+    const std::uint64_t due_ms = found == absences_.end() ? 0 : found->second.due_after_ms;
+    return due_ms - std::min(due_ms, offline_ms(id));
+}
+
 void SessionTable::count(std::string_view id, bool is_added) {
     const std::span<const SessionRow> list = rows(id);
     if (list.empty() || id.starts_with(kSlotIdPrefix)) return;

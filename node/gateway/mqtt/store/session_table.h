@@ -45,6 +45,8 @@ class SessionTable {
     // SessionTerms::due_after_ms().
     std::uint64_t offline_ms(std::string_view id) const;
     std::optional<std::uint64_t> overdue_ms(std::string_view id) const;
+    // 0 if it is overdue, or not offline.
+    std::uint64_t until_due_ms(std::string_view id) const;
 
     const LayoutLog& layouts() const { return layouts_; }
     // Behind the last claim that has taken a session whose holder may still write.
