@@ -28,7 +28,7 @@ add_library(sedge_io STATIC ${io_sources} node.cc)
 find_path(ASIO_INCLUDE_DIR asio/io_context.hpp REQUIRED)
 target_include_directories(sedge_io SYSTEM PUBLIC ${ASIO_INCLUDE_DIR})
 target_link_libraries(sedge_io PUBLIC sedge_core sedge_gateway PkgConfig::zmq ${LMDB_LIBRARY} Threads::Threads
-    PRIVATE sedge_scram PkgConfig::ssl PkgConfig::crypto PkgConfig::sodium)
+    PRIVATE sedge_scram PkgConfig::ssl PkgConfig::crypto PkgConfig::sodium PkgConfig::lz4)
 # Loading the shared libraries of these two would keep 0.5 MB more resident, for the few functions that we use.
 target_link_libraries(sedge_io PRIVATE spdlog::spdlog_header_only fmt::fmt-header-only)
 sedge_precompile(sedge_io <asio/io_context.hpp> <asio/steady_timer.hpp> <chrono> <condition_variable> <filesystem> <mutex> <thread> <node/core/base/effects.h>)

@@ -317,6 +317,7 @@ void EventLoop::carry_out() {
             port->on_age_clock(effects_.age_clock);
         }
         journal_.on_feature_level(effects_.feature_level);
+        if (peers_ != nullptr) peers_->on_feature_level(effects_.feature_level);
         // Answers first: they may go out while the write is being made.
         for (auto& answer : effects_.sends) send(std::move(answer));
         const bool sends_records = std::ranges::any_of(effects_.peer_sends, has_large_body);

@@ -71,16 +71,16 @@ class EffectsFingerprint {
         fold_all(read_id, partition, topic, from, end, may_be_committed);
     }
     void fold(const node::Send& send) {
-        const auto& [to, header, body, reply_bytes] = send;
-        fold_all(to, header, body, reply_bytes);
+        const auto& [to, header, body, reply_bytes, quiet_ms] = send;
+        fold_all(to, header, body, reply_bytes, quiet_ms);
     }
     void fold(const node::ReleaseRecords& release) {
         const auto& [partition, below] = release;
         fold_all(partition, below);
     }
     void fold(const node::SendPeer& send) {
-        const auto& [to, address, header, body, is_bulk, is_probe] = send;
-        fold_all(to, address, header, body, is_bulk, is_probe);
+        const auto& [to, address, header, body, is_bulk, is_probe, is_routine] = send;
+        fold_all(to, address, header, body, is_bulk, is_probe, is_routine);
     }
     void fold(const node::StreamEffect& effect) {
         into_.add(effect.index());

@@ -109,6 +109,8 @@ struct SendPeer {
     bool is_bulk = false;
     // Probes and their responses have a connection of their own, so that a backlog of votes does not make a node look dead.
     bool is_probe = false;
+    // Its like is sent again and again, and its header holds no secret, so it is worth compressing.
+    bool is_routine = false;
 };
 
 // Worth a line in the log.

@@ -11,6 +11,12 @@ bool uses_bulk_connection(PeerKind kind) {
            kind == PeerKind::repair_reply || kind == PeerKind::replica_heartbeat;
 }
 
+bool is_routine(PeerKind kind) {
+    return uses_bulk_connection(kind) || kind == PeerKind::gossip || kind == PeerKind::progress ||
+           kind == PeerKind::stream_ack || kind == PeerKind::register_summary || kind == PeerKind::clock ||
+           kind == PeerKind::log_ends || kind == PeerKind::check_question || kind == PeerKind::check_answer;
+}
+
 }  // namespace
 
 PeerEnvelope PeerSender::envelope(NodeId to, PeerKind kind, ByteView payload) const {
@@ -27,6 +33,7 @@ void PeerSender::send(NodeId to, PeerKind kind, ByteView payload, std::vector<Sh
     PeerEnvelope header = envelope(to, kind, payload);
     header.asked_by = asked_by;
     SendPeer message{to, std::string(address), {}, std::move(body), uses_bulk_connection(kind)};
+    message.is_routine = is_routine(kind);
     encode_peer_envelope(header, message.header);
     effects_.push_back(std::move(message));
 }

@@ -81,6 +81,7 @@ class ListeningSocket : public GatedSocket {
     // Exempts a trusted peer from GateOptions::max_unsent_bytes. The caller must then bound what it sends to the peer.
     void exempt(ConnectionNumber connection) { gate().exempt(connection); }
 
+    bool is_open(ConnectionNumber connection) { return connections_.find(connection) != nullptr; }
     PortStatistics statistics() const { return {gate().statistics(), connections_.statistics()}; }
 
   private:

@@ -4,6 +4,7 @@
 #include <exception>
 #include <utility>
 
+#include "node/core/base/feature_level.h"
 #include "node/io/net/listener.h"
 
 namespace sedge::node {
@@ -91,9 +92,20 @@ bool PeerTransport::receive(ZmqInbound& message) {
         if (received == Received::nothing) return false;
         ++counts_.messages_received;
         counts_.bytes_received += message.total_bytes();
-        if (received == Received::message) return true;
+        if (received == Received::message && unpack(message)) return true;
         ++counts_.dropped;
     }
+}
+
+bool PeerTransport::unpack(ZmqInbound& message) {
+    if (message.frames() == 0 || !is_packed(message.bytes(0))) return true;
+    const ConnectionNumber from = incoming_.sender_connection();
+    if (!unpackers_.contains(from)) std::erase_if(unpackers_, [this](const auto& each) { return !incoming_.is_open(each.first); });
+    return message.expand(unpackers_[from].unpack(message.bytes(0)));
+}
+
+void PeerTransport::on_feature_level(std::uint32_t level) {
+    if (level >= kFeatureLevel4) packing_ = options_.security.keys ? Packing::headers : Packing::all_frames;
 }
 
 // --- Links ---
@@ -159,6 +171,7 @@ void PeerTransport::watch_links(std::uint64_t now_ms, const std::function<void(N
     for (auto at = links_.begin(); at != links_.end();) {
         Link& link = at->second;
         if (link.dealer->update()) {
+            link.packer.restart();
             link.unconnected_since_ms = now_ms;
             ++counts_.connections_lost;
             if (at->first.second != PeerLane::bulk) lost(link.node);  // all break when a process ends
@@ -227,11 +240,13 @@ void PeerTransport::send(SendPeer&& message, std::uint64_t now_ms) {
 }
 
 void PeerTransport::send_now(Link& link, SendPeer&& message) {
+    if (message.is_routine && link.dealer->is_connected()) link.packer.pack(link.used_ms, packing_, message.header, message.body);
     const std::size_t bytes = size_of(message);
     std::shared_ptr<void> receipt;
     if (bytes >= kCountedBytes) receipt = std::make_shared<Receipt>(link.waiting, bytes);
     const bool share_header = receipt && message.body.empty();
     if (!send_message(link.dealer->socket(), std::move(message.header), share_header, std::move(message.body), receipt)) {
+        link.packer.restart();
         ++counts_.dropped;
         return;
     }

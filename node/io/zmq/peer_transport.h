@@ -18,6 +18,7 @@
 #include "node/io/config/config_values.h"
 #include "node/io/zmq/dialing_socket.h"
 #include "node/io/zmq/listening_socket.h"
+#include "node/io/zmq/message_packing.h"
 #include "node/io/zmq/peer_names.h"
 #include "node/io/zmq/zmq_message.h"
 #include "schema/limits.h"
@@ -92,6 +93,9 @@ class PeerTransport {
     };
     Statistics statistics() const;
 
+    void on_feature_level(std::uint32_t level);
+    Packing packing() const { return packing_; }
+
     // For further sockets between nodes.
     NetworkThread& network() { return network_; }
     zmq::context_t& context() { return context_; }
@@ -110,6 +114,7 @@ class PeerTransport {
         // With a fallback, the DEALER loses its queue at each attempt to connect, so messages wait here instead.
         std::deque<SendPeer> held;
         std::size_t held_bytes = 0;
+        MessagePacker packer;
     };
     using Links = std::map<std::pair<std::string, PeerLane>, Link>;  // by address and lane
 
@@ -118,6 +123,7 @@ class PeerTransport {
     Links::iterator drop(Links::iterator link);
     bool is_reached(const std::string& address) const;
     bool is_stale(const Link& link, std::uint64_t now_ms) const { return !link.dealer->is_connected() && now_ms >= link.unconnected_since_ms + options_.renew_ms; }
+    bool unpack(ZmqInbound& message);
     void send_now(Link& link, SendPeer&& message);
     void note_refusals(std::uint64_t now_ms);
     void list_monitors();
@@ -131,6 +137,8 @@ class PeerTransport {
     ListeningSocket incoming_;
     PeerNames names_;
     Links links_;
+    Packing packing_ = Packing::none;
+    std::map<ConnectionNumber, MessageUnpacker> unpackers_;
     std::map<std::string, RefusingPeer> refusing_;  // by address
     std::vector<int> monitor_fds_;
     Statistics counts_;

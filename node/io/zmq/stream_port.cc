@@ -4,6 +4,8 @@
 #include <exception>
 #include <utility>
 
+#include "node/core/replication/stream/stream_messages.h"
+
 namespace sedge::node {
 namespace {
 
@@ -52,6 +54,15 @@ void StreamPort::add_fds(std::vector<pollfd>& fds) const {
     for (const int fd : event_fds_) fds.push_back({fd, POLLIN, 0});
 }
 
+void StreamPort::pack(std::uint64_t now_ms, Packing packing, Publish& publication) {
+    std::erase_if(strangers_, [this](ConnectionNumber each) { return !xpub_.is_open(each); });
+    if (packing == Packing::none || !strangers_.empty()) return;
+    if (packers_.size() > kMaxSubscriptions) packers_.clear();
+    Buffer& header = publication.header;
+    packers_[Buffer(header.begin(), header.begin() + kRecordsTopicBytes)].pack(now_ms, packing, header,
+                                                                               publication.body, kRecordsTopicBytes);
+}
+
 void StreamPort::publish(Publish&& publication) {
     // An XPUB never refuses a message.
     send_message(xpub_.socket(), std::move(publication.header), false, std::move(publication.body), nullptr);
@@ -76,6 +87,7 @@ void StreamPort::on_notice(const zmq::message_t& notice, const OnSubscription& o
     const ByteView bytes(notice.data<std::byte>(), notice.size());
     if (bytes.empty() || bytes.front() > std::byte{1}) return;
     const ByteView topic = bytes.subspan(1);
+    packers_.clear();
     const bool is_subscribed = bytes.front() == std::byte{1};
     const bool is_follower = on_subscription(topic, is_subscribed);
     const auto connection = is_subscribed ? xpub_.connection_of(notice) : std::nullopt;

@@ -38,6 +38,8 @@ class StreamPort {
 
     const HostPort& address() const { return address_; }
 
+    // Not while a stranger listens, who would not know the format.
+    void pack(std::uint64_t now_ms, Packing packing, Publish& publication);
     void publish(Publish&& publication);
     void drop(const DropSubscriber& follower);
     // Accepts connections and reads their subscriptions. Call it when one of the descriptors is readable.
@@ -53,6 +55,7 @@ class StreamPort {
     const std::vector<int> event_fds_ = xpub_.event_fds();
     std::map<Buffer, ConnectionNumber> followers_;  // by ticket topic
     std::deque<ConnectionNumber> strangers_;        // oldest first; some may have closed
+    std::map<Buffer, MessagePacker> packers_;       // by records topic, since the last subscription
 };
 
 }  // namespace sedge::node

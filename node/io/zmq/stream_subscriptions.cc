@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/core/replication/stream/stream_messages.h"
+
 namespace sedge::node {
 
 void StreamSubscriptions::subscribe(Subscribe&& request, std::uint64_t now_ms) {
@@ -72,10 +74,17 @@ bool StreamSubscriptions::receive(ZmqInbound& message) {
             if (received != Received::message) continue;
             ++messages_received_;
             bytes_received_ += message.total_bytes();
-            return true;
+            if (unpack(each, message)) return true;
         }
     }
     return false;
+}
+
+bool StreamSubscriptions::unpack(Subscription& subscription, ZmqInbound& message) {
+    const ByteView header = message.bytes(0);
+    if (header.size() < kRecordsTopicBytes || !is_packed(header.subspan(kRecordsTopicBytes))) return true;
+    MessageUnpacker& unpacker = subscription.unpackers[Buffer(header.begin(), header.begin() + kRecordsTopicBytes)];
+    return message.expand(unpacker.unpack(header.subspan(kRecordsTopicBytes)), kRecordsTopicBytes);
 }
 
 bool StreamSubscriptions::may_have_input() const {

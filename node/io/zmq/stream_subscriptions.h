@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -40,9 +41,11 @@ class StreamSubscriptions {
         std::string endpoint;                   // `request.address` with a numeric host
         std::unique_ptr<DialingSocket> socket;  // nullptr: not open yet
         bool was_connected = false;
-        bool may_have_input = false;  // libzmq's descriptor reports only changes
+        bool may_have_input = false;                    // libzmq's descriptor reports only changes
+        std::map<Buffer, MessageUnpacker> unpackers{};  // by the topics that it has subscribed to
     };
 
+    static bool unpack(Subscription& subscription, ZmqInbound& message);
     void open(Subscription& subscription, std::uint64_t now_ms);
 
     PeerTransport& peers_;

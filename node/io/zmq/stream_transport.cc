@@ -21,6 +21,7 @@ void StreamTransport::carry_out(StreamEffect&& effect, std::uint64_t now_ms) {
     if (!port_) return;
     if (const auto* follower = std::get_if<DropSubscriber>(&effect)) return port_->drop(*follower);
     auto& publication = std::get<Publish>(effect);
+    port_->pack(now_ms, peers_.packing(), publication);
     ++messages_sent_;
     bytes_sent_ += publication.header.size();
     for (const SharedBytes& frame : publication.body) bytes_sent_ += frame.size();

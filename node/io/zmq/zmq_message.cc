@@ -55,6 +55,18 @@ void ZmqInbound::replace(std::size_t frame, ByteView bytes) {
     views_[frame] = view_of(frames_[frame]);
 }
 
+bool ZmqInbound::expand(const std::vector<ByteView>& frames, std::size_t kept_bytes) {
+    if (frames.empty() || frames.size() > (count_ == 1 ? frames_.size() : 1)) return false;
+    Buffer first(views_[0].begin(), views_[0].begin() + static_cast<std::ptrdiff_t>(kept_bytes));
+    first.insert(first.end(), frames[0].begin(), frames[0].end());
+    replace(0, first);
+    for (std::size_t i = 1; i < frames.size(); ++i) {
+        next_slot().rebuild(frames[i].data(), frames[i].size());
+        accept();
+    }
+    return true;
+}
+
 void ZmqInbound::accept() {
     views_[count_] = view_of(frames_[count_]);
     total_bytes_ += views_[count_].size();

@@ -40,6 +40,9 @@ class ZmqInbound : public InboundMessage {
     // Before any frame is shared: removes the first frames, or gives one frame a copy of other bytes.
     void drop_front(std::size_t frames);
     void replace(std::size_t frame, ByteView bytes);
+    // Likewise: gives the first frame, behind its `kept_bytes`, the first of these. The others follow it, and then no frame may do so yet.
+    // False if they do not fit.
+    bool expand(const std::vector<ByteView>& frames, std::size_t kept_bytes = 0);
 
   private:
     std::array<zmq::message_t, limits::kMaxFramesPerMessage> frames_;
