@@ -52,6 +52,7 @@ void Membership::on_message(std::uint64_t now_ms, NodeId from, const GossipMessa
     }
     if (const auto* ping = std::get_if<Ping>(&message.body)) {
         if (ping->target == self_id_) answer_ping(from, *ping, message.rumours);
+        if (ping->target == self_id_) await_next_ping(now_ms, from);
     } else if (const auto* indirect = std::get_if<IndirectPing>(&message.body)) {
         if (find(indirect->target) == nullptr || relays_.size() >= gossip_limits::kMaxMembers) return;
         const std::uint64_t sequence = next_sequence_++;

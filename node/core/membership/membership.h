@@ -77,6 +77,8 @@ class Membership {
         std::vector<NodeId> suspected_by;
         bool connection_broke = false;         // while suspect
         std::uint64_t remind_ms = 0;           // while suspect: when it is asked again
+        std::uint64_t ping_due_ms = UINT64_MAX;  // it is probed unless it pings this node by then
+        std::uint32_t spared_probes = 0;       // in a row
     };
     // Gone in such a way that whoever has not heard of it need not: so the forgotten are not learned again from those who still know them.
     bool is_settled(const Member& member) const;
@@ -100,6 +102,8 @@ class Membership {
     void start_probe(std::uint64_t now_ms, NodeId target);
     void send_ping(std::uint64_t now_ms, NodeId target, std::uint64_t sequence);
     void answer_ping(NodeId from, const Ping& ping, const std::vector<Member>& rumours);
+    void await_next_ping(std::uint64_t now_ms, NodeId from);
+    bool spare_probe(NodeId target);
     void measure_link(std::uint64_t now_ms, NodeId peer);
     void discount_own_stall(std::uint64_t now_ms);
     std::uint64_t ping_timeout_ms(NodeId target) const;

@@ -9,6 +9,9 @@ namespace {
 
 // A timer that fires later than this shows that the node itself was paused or overloaded.
 constexpr std::uint64_t kOwnStallMs = 50;
+constexpr std::uint64_t kLatePingMs = 20;
+// The others still measure the link, and show whether this node is heard.
+constexpr std::uint32_t kMaxSparedProbes = 7;
 
 }  // namespace
 
@@ -48,14 +51,34 @@ void Membership::measure_link(std::uint64_t now_ms, NodeId peer) {
     outgoing_.push_back({peer, {Ping{sequence, peer}, {}}});
 }
 
+// Two nodes need not probe each other. The one with the higher id probes when the other's ping is missing, which is as soon.
+void Membership::await_next_ping(std::uint64_t now_ms, NodeId from) {
+    const auto found = members_.find(from);
+    if (found == members_.end() || from >= self_id_ || found->second.member.state != MemberState::alive) return;
+    found->second.ping_due_ms = now_ms + (living() - 1) * options_.probe_interval_ms + kLatePingMs;
+}
+
+bool Membership::spare_probe(NodeId target) {
+    Entry& entry = members_.at(target);
+    const bool is_calm = health_.stretch(1) == 1 && rumours_.size() == 0 && entry.member.state == MemberState::alive;
+    const bool spares = is_calm && entry.ping_due_ms != UINT64_MAX && entry.spared_probes < kMaxSparedProbes;
+    entry.spared_probes = spares ? entry.spared_probes + 1 : 0;
+    return spares;
+}
+
 void Membership::on_tick(std::uint64_t now_ms) {
     discount_own_stall(now_ms);
     tick_relays(now_ms);
     tick_probes(now_ms);
     tick_suspicions(now_ms);
+    for (auto& [id, entry] : members_) {
+        if (now_ms < entry.ping_due_ms) continue;
+        entry.ping_due_ms = UINT64_MAX;
+        if (entry.spared_probes != 0 && entry.member.is_living()) start_probe(now_ms, id);
+    }
     if (now_ms >= next_probe_ms_) {
         next_probe_ms_ = now_ms + health_.stretch(options_.probe_interval_ms);
-        if (const auto target = next_probe_target()) start_probe(now_ms, *target);
+        if (const auto target = next_probe_target(); target && !spare_probe(*target)) start_probe(now_ms, *target);
         forget_tombstones(now_ms);
     }
     if (now_ms >= next_digest_ms_) {
@@ -76,6 +99,7 @@ std::uint64_t Membership::next_tick_ms() const {
     for (const auto& [sequence, relay] : relays_) next = std::min(next, relay.nack_at_ms);
     for (const auto& [id, entry] : members_)
         if (entry.member.state == MemberState::suspect) next = std::min({next, suspicion_deadline_ms(entry), entry.remind_ms});
+    for (const auto& [id, entry] : members_) next = std::min(next, entry.ping_due_ms);
     return next;
 }
 

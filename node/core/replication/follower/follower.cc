@@ -233,6 +233,8 @@ void Follower::store_chunk(Now now, Partition& partition, const Chunk& chunk, co
     if (is_new_round) follower.set_round(chunk.round);
     Topic& topic = *catalogue_.find(partition.id.topic);
     const Offset end_before = partition.end;
+    const bool is_only_news = frames.empty() && !chunk.lineage && chunk.high_watermark > follower.leader_watermark() &&
+                              chunk.high_watermark == end_before;
     bool is_stored = chunk.base <= partition.end;
     if (is_stored && !frames.empty() && !accept_mark(now, partition, chunk)) return;
     for (const SharedBytes& frame : frames) is_stored = is_stored && store_frame(now, topic, partition, frame);
@@ -260,8 +262,9 @@ void Follower::store_chunk(Now now, Partition& partition, const Chunk& chunk, co
         if (now.monotonic_ms >= follower.requested_ms() + response_ms) request_records(now, partition);
         return;
     }
-    // A heartbeat gets a response, so that the leader knows that its follower is alive and up to date.
-    if ((!has_appended || is_new_round) && follower.is_storing()) report_progress(now, partition);
+    // A heartbeat gets a response, so that the leader knows that its follower is alive and up to date. The news that
+    // all is committed needs none.
+    if (((!has_appended && !is_only_news) || is_new_round) && follower.is_storing()) report_progress(now, partition);
 }
 
 // Notes how the chunk's records were compacted. False if this log cannot take them: the leader may have removed a

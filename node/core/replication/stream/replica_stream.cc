@@ -27,6 +27,9 @@ bool is_in_isr(const Partition& partition, NodeId node, const FollowerProgress& 
     return partition.role->leader().replicas.chosen().in_sync({node, progress.log()});
 }
 
+// Otherwise the next records or the next heartbeat tell the high watermark soon enough.
+bool has_readers_at_followers(const Topic& topic) { return !topic.description.name.starts_with("__"); }
+
 Chunk chunk_header(const Partition& partition, Offset base, std::size_t frames, bool with_history) {
     const Lineage& history = partition.log->lineage;
     const bool has_previous = base > partition.start;
@@ -380,7 +383,9 @@ void ReplicaStream::review(Now now, Partition& partition) {
         windows_[node].bytes += progress.in_flight_bytes();
         if (partition.role->is_moving() && !is_in_isr(partition, node, progress)) throttle_.renew({node, partition.id});
         if (progress.next() < partition.end && !progress.is_reading()) queue(partition);
-        if (progress.told_watermark() < partition.high_watermark) send_heartbeat(node, partition, progress);
+        if (progress.told_watermark() < partition.high_watermark &&
+            has_readers_at_followers(*catalogue_.find(partition.id.topic)))
+            send_heartbeat(node, partition, progress);
     }
 }
 

@@ -17,7 +17,9 @@ StreamLane::StreamLane(const BrokerOptions& options, const Cluster& cluster, Pee
       peers_(peers),
       effects_(effects),
       publisher_(options, *this),
-      subscriber_(options.start_nonce, *this) {}
+      subscriber_(options.start_nonce, *this,
+                  std::clamp(options.replica_lag_ms / 10, StreamSubscriber::kAckDelayMs,
+                             StreamSubscriber::kLongestAckDelayMs)) {}
 
 void StreamLane::append_envelope(ByteView payload, Buffer& header) const {
     encode_peer_envelope(peers_.envelope(NodeId{}, PeerKind::publication, payload), header);

@@ -33,7 +33,7 @@ bool StreamSubscriber::on_publication(std::uint64_t now_ms, NodeId leader, std::
     }
     const bool is_probe = subscription.received == 0;
     subscription.received += publication_bytes(publication, body_bytes);
-    subscription.ack_due_ms = std::min(subscription.ack_due_ms, now_ms + kAckDelayMs);
+    subscription.ack_due_ms = std::min(subscription.ack_due_ms, now_ms + ack_delay_ms_);
     if (is_probe || subscription.received - subscription.acknowledged >= kAckBytes)
         acknowledge(leader, subscription, false);
     return true;

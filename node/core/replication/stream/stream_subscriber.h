@@ -17,11 +17,12 @@ class StreamSubscriber {
   public:
     // An acknowledgement waits this long, or for this many bytes, so that many publications share it. It only feeds the
     // leader's timeout: commits depend on Progress messages, which do not wait.
-    static constexpr std::uint64_t kAckDelayMs = 100;
+    static constexpr std::uint64_t kAckDelayMs = 100, kLongestAckDelayMs = 450;
     static constexpr std::uint64_t kAckBytes = 4U << 20;
 
     // `own_nonce` identifies this incarnation. `peers` outlives the subscriber.
-    StreamSubscriber(std::uint64_t own_nonce, StreamPeers& peers) : own_nonce_(own_nonce), peers_(peers) {}
+    StreamSubscriber(std::uint64_t own_nonce, StreamPeers& peers, std::uint64_t ack_delay_ms = kAckDelayMs)
+        : own_nonce_(own_nonce), ack_delay_ms_(ack_delay_ms), peers_(peers) {}
 
     void on_offer(NodeId leader, std::uint64_t leader_nonce, const StreamOffer& offer);
     // True if the publication is the next one of this node's session, and its chunks are to be applied.
@@ -40,7 +41,7 @@ class StreamSubscriber {
 
     void acknowledge(NodeId leader, Subscription& subscription, bool has_gap);
 
-    const std::uint64_t own_nonce_;
+    const std::uint64_t own_nonce_, ack_delay_ms_;
     StreamPeers& peers_;
     std::map<NodeId, Subscription> subscriptions_;
     std::uint64_t next_members_check_ms_ = 0;

@@ -73,6 +73,8 @@ inline constexpr std::uint64_t kLastPacketsMs = 30'000;    // for packets that a
 inline constexpr std::uint64_t kUnsentAtLimitMs = 2'000;   // at kMaxTotalUnsentBytes, before clients are disconnected
 inline constexpr std::uint64_t kCheckpointMs = 1'000;      // how often a session stores what it has delivered
 inline constexpr std::uint64_t kSharedSyncWaitMs = 1'000;  // and how long it then waits for another write
+// In a mesh, retained messages are followed at this pace. A new subscriber does not wait for it.
+inline constexpr std::uint64_t kRetainedPaceMs = 700;
 // A session with more subscription bytes waits as many times longer.
 inline constexpr std::size_t kCheckpointBytes = 64U << 10;
 // A session that has delivered nothing stores its position after so many records.

@@ -29,7 +29,8 @@ RetainedStore::RetainedStore(EngineContext& context, MeshView& mesh)
     : context_(context),
       mesh_(mesh),
       topic_(mesh.retained_topic()),
-      tail_(context, topic_, [this](const RecordView& record) { apply(record); }) {}
+      tail_(
+          context, topic_, [this](const RecordView& record) { apply(record); }, kRetainedPaceMs) {}
 
 bool RetainedStore::need() {
     progress_ms_ = std::min(progress_ms_, context_.now_ms());

@@ -11,16 +11,17 @@ constexpr std::uint64_t kLateResponseMs = 1'000;
 
 }  // namespace
 
-LogTail::LogTail(EngineContext& context, MappedTopic& topic, OnRecord on_record)
+LogTail::LogTail(EngineContext& context, MappedTopic& topic, OnRecord on_record, std::uint64_t pace_ms)
     : context_(context),
       topic_(topic),
       on_record_(std::move(on_record)),
+      pace_ms_(pace_ms),
       fetch_call_(context.channel),
       history_(context, topic, 0),
       sync_(context.channel, Isolation::uncommitted),
       stable_sync_(context.channel, Isolation::committed) {}
 
-std::uint64_t LogTail::out_of_touch_ms() const { return std::max(wait_ms_, kTailWaitMs) + kLateResponseMs; }
+std::uint64_t LogTail::out_of_touch_ms() const { return std::max(wait_ms_, kTailWaitMs) + pace_ms_ + kLateResponseMs; }
 
 std::optional<std::uint64_t> LogTail::in_touch_since_ms() const {
     return context_.now_ms() < last_touch_ms_ + out_of_touch_ms() ? first_touch_ms_ : std::nullopt;
@@ -36,6 +37,9 @@ void LogTail::poll() {
     if (seems_lost || (wait_ms_ > kTailWaitMs && !context_.is_alone)) fetch_call_.cancel();
     if (fetch_call_.is_pending() || !context_.is_due(fetch_retry_.due_ms())) return;
     const bool is_at_end = first_touch_ms_ && position_ == confirmed_position_;
+    const bool is_awaited = sync_.finished < sync_.wanted || stable_sync_.finished < stable_sync_.wanted;
+    if (is_at_end && !is_awaited && !context_.is_alone && !context_.is_due(next_fetch_ms_)) return;
+    next_fetch_ms_ = context_.now_ms() + pace_ms_;
     wait_ms_ = is_at_end ? context_.next_wait_ms(kTailWaitMs, wait_ms_) : 0;
     lost_at_ms_ = seems_lost ? kNeverMs : context_.now_ms() + out_of_touch_ms();
     context_.is_due(lost_at_ms_);

@@ -17,8 +17,9 @@ class LogTail {
     using OnRecord = std::function<void(const RecordView&)>;
     using SyncTicket = std::uint64_t;
 
-    // It reads once the topic exists, and does not create it.
-    LogTail(EngineContext& context, MappedTopic& topic, OnRecord on_record);
+    // It reads once the topic exists, and does not create it. In a mesh it leaves `pace_ms` between two fetches at the
+    // log's end, unless a sync waits.
+    LogTail(EngineContext& context, MappedTopic& topic, OnRecord on_record, std::uint64_t pace_ms = 0);
 
     // The position when the tail last stood at the log's stable end. Compaction may have replaced a record by a later
     // one, so only here has the reader seen every key that lies before.
@@ -62,6 +63,8 @@ class LogTail {
     EngineContext& context_;
     MappedTopic& topic_;
     const OnRecord on_record_;
+    const std::uint64_t pace_ms_;
+    std::uint64_t next_fetch_ms_ = 0;
     RequestChannel::Call fetch_call_;
     Retry fetch_retry_;
     std::uint64_t position_ = 0;
