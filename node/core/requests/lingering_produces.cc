@@ -16,11 +16,15 @@ LingeringProduce::LingeringProduce(ConnectionId from, std::uint64_t correlation_
 
 Request LingeringProduce::request() const { return std::get<Request>(decode_request(header_)); }
 
-std::size_t LingeringProduces::add(Partition& partition, LingeringProduce produce) {
+std::size_t LingeringProduces::add(Partition& partition, ProducerId producer, LingeringProduce produce) {
     assert(is_led_here(partition));
     partition.has_lingering = true;
-    entries_.push_back({std::move(produce), partition.id, appender_.append_epoch(partition), partition.life});
+    entries_.push_back({std::move(produce), partition.id, appender_.append_epoch(partition), partition.life, producer});
     return bytes_[partition.id] += entries_.back().produce.size_bytes();
+}
+
+bool LingeringProduces::take_held_back(Now now, ProducerId producer, const Partition& partition) {
+    return now.monotonic_ms < held_back_until_ms_ && held_back_.erase({producer, partition.id}) != 0;
 }
 
 bool LingeringProduces::is_leadership_ending() const {
@@ -32,7 +36,16 @@ bool LingeringProduces::is_leadership_ending() const {
     });
 }
 
-std::vector<LingeringProduces::Entry> LingeringProduces::take() {
+std::vector<LingeringProduces::Entry> LingeringProduces::take(Now now) {
+    constexpr std::uint64_t kNextBatchMs = 1'000;
+    if (now.monotonic_ms >= held_back_until_ms_) held_back_.clear();
+    std::map<ProducerId, std::size_t> batches;
+    for (const Entry& each : entries_) ++batches[each.producer];
+    for (const Entry& each : entries_) {
+        if (each.producer == ProducerId{} || batches[each.producer] < limits::kBatchesInFlight) continue;
+        if (held_back_.empty()) held_back_until_ms_ = now.monotonic_ms + kNextBatchMs;
+        held_back_.emplace(each.producer, each.partition);
+    }
     for (const auto& [id, bytes] : std::exchange(bytes_, {})) {
         if (Partition* partition = catalogue_.find(id)) partition->has_lingering = false;
     }

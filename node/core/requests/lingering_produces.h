@@ -8,6 +8,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <set>
+#include <utility>
 #include <vector>
 
 #include "node/core/base/inbound_message.h"
@@ -42,17 +44,20 @@ class LingeringProduces {
         PartitionId partition;
         Epoch epoch;
         std::uint16_t life = 0;
+        ProducerId producer;
     };
 
     LingeringProduces(Catalogue& catalogue, const LogAppender& appender) : catalogue_(catalogue), appender_(appender) {}
 
     bool empty() const { return entries_.empty(); }
     // Returns the bytes that wait for the partition.
-    std::size_t add(Partition& partition, LingeringProduce produce);
+    std::size_t add(Partition& partition, ProducerId producer, LingeringProduce produce);
+    // True once, just after a round that has filled the producer's window: its next batch has waited already.
+    bool take_held_back(Now now, ProducerId producer, const Partition& partition);
     // One of the partitions has another leader, or waits for its records before it gets one.
     bool is_leadership_ending() const;
     // In the order of their arrival.
-    std::vector<Entry> take();
+    std::vector<Entry> take(Now now);
     // Null if the leadership has ended.
     Partition* partition_of(const Entry& entry) const;
 
@@ -61,6 +66,8 @@ class LingeringProduces {
     const LogAppender& appender_;
     std::vector<Entry> entries_;
     std::map<PartitionId, std::size_t> bytes_;
+    std::set<std::pair<ProducerId, PartitionId>> held_back_;
+    std::uint64_t held_back_until_ms_ = 0;
 };
 
 }  // namespace sedge::node
