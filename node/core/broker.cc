@@ -245,11 +245,10 @@ bool Broker::allows(const Principal& principal, Operation operation, ResourceKin
 
 const UserDirectory& Broker::users() const { return parts_->users; }
 
-std::uint64_t Broker::access_version() const { return parts_->users.version() + parts_->mqtt_rules.version() + parts_->client_facts.version(); }
-
-std::uint64_t Broker::mesh_version() const {
-    const Cluster& cluster = parts_->cluster;
-    return !cluster.has_started() ? 0 : 2 * (parts_->catalogue.changes() + cluster.feature_level()) + (cluster.is_alone() ? 0 : 1);
+Broker::Versions Broker::versions() const {
+    const Parts& p = *parts_;
+    return {p.users.version() + p.mqtt_rules.version() + p.client_facts.version(),
+            !p.cluster.has_started() ? 0 : 2 * (p.catalogue.changes() + p.cluster.feature_level()) + (p.cluster.is_alone() ? 0 : 1)};
 }
 
 // --- For tests ---

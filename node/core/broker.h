@@ -131,10 +131,13 @@ class Broker {
     bool allows(const Principal& principal, Operation operation, ResourceKind resource, std::string_view name) const;
     // For their names, quotas and permitted keys.
     const UserDirectory& users() const;
-    // Changes whenever a user, a permission or a quota does. The shell then closes the connections of invalid principals.
-    std::uint64_t access_version() const;
-    // Changes when a topic comes, grows or goes, when a node first has a peer, and with the feature level.
-    std::uint64_t mesh_version() const;
+    struct Versions {
+        // Changes whenever a user, a permission or a quota does. The shell then closes the connections of invalid principals.
+        std::uint64_t access = 0;
+        // Changes when a topic comes, grows or goes, when a node first has a peer, and with the feature level.
+        std::uint64_t mesh = 0;
+    };
+    Versions versions() const;
 
     // --- For tests and the simulator's invariants ---
     struct PartitionView {

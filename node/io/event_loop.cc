@@ -85,11 +85,12 @@ bool EventLoop::turn() {
     if (draining_ && !stopping_ && (now_.monotonic_ms >= drain_ends_ms_ || std::ranges::all_of(ports_, &ClientPort::is_drained))) begin_stop();
     tick();
     carry_out();
-    if (const std::uint64_t version = broker_.access_version(); std::exchange(access_version_, version) != version) {
+    const Broker::Versions versions = broker_.versions();
+    if (std::exchange(access_version_, versions.access) != versions.access) {
         for (ClientPort* port : ports_) port->on_access_changed();
         hooks_.access_changed();
     }
-    if (const std::uint64_t version = broker_.mesh_version(); std::exchange(mesh_version_, version) != version)
+    if (std::exchange(mesh_version_, versions.mesh) != versions.mesh)
         for (ClientPort* port : ports_) port->on_mesh_changed();
     if (now_.monotonic_ms >= next_aside_ms_) look_aside();
     return more_waits;

@@ -41,12 +41,12 @@ class ClientPort {
     virtual std::vector<int> event_fds() const = 0;
     virtual void maintain() = 0;
 
-    // Broker::access_version() has changed: the port closes the connections that may not stay.
+    // Broker::Versions::access has changed: the port closes the connections that may not stay.
     virtual void on_access_changed() {}
     // The mesh's feature level, after each loop iteration.
     virtual void on_feature_level(std::uint32_t /*level*/) {}
     virtual void on_age_clock(const AgeClock& /*clock*/) {}
-    // See Broker::mesh_version().
+    // See Broker::Versions::mesh.
     virtual void on_mesh_changed() {}
     // For a port that makes requests of its own. Called at the start of each loop iteration, and by next_turn_ms().
     virtual void on_turn(Now /*now*/) {}

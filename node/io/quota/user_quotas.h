@@ -40,7 +40,7 @@ class UserQuotas {
     // For a connection that has just authenticated. nullopt if its user has too many. `disconnect` is called, at most
     // once, if the quota is lowered and the connection is among the newest; it must not destroy the ticket.
     std::optional<Ticket> admit(const Principal& principal, std::function<void()> disconnect);
-    // Applies changed quotas to the open connections. Call it when Broker::access_version() has changed.
+    // Applies changed quotas to the open connections. Call it when Broker::Versions::access has changed.
     void refresh();
 
     // The `bytes_out` quota of a principal that was admitted; 0 if it has none.

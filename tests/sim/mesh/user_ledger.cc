@@ -66,7 +66,7 @@ void UserLedger::before_turn(std::size_t place, const MeshNode& node) {
 
 void UserLedger::after_turn(std::size_t place, const MeshNode& node) {
     NodeView& view = nodes_[place];
-    if (view.access_version != node.broker().access_version()) look_at_users(node, view);
+    if (view.access_version != node.broker().versions().access) look_at_users(node, view);
     if (view.ending.empty() || node.is_full() || node.disk().has_unsynced(node::EntryType::acceptor_record)) return;
     view.ended.merge(view.ending);
     view.ending.clear();
@@ -76,7 +76,7 @@ void UserLedger::look_at_users(const MeshNode& node, NodeView& view) {
     const node::Broker& broker = node.broker();
     view.id = node.id();
     view.nonce = node.nonce();
-    view.access_version = broker.access_version();
+    view.access_version = broker.versions().access;
     view.readers.clear();
     for (const auto& [number, credential] : credentials_) {
         const Principal principal{Principal::Kind::user, number};

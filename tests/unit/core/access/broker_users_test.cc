@@ -20,9 +20,9 @@ TEST_CASE("a user is added, altered and removed", "[broker_users]") {
     CHECK(mesh.broker(0).users().name_of(first) == "ann");
     CHECK(body_of<HelloResponse>(mesh.ask_as(first, 0, HelloRequest{})).bytes_in == 1'000);
 
-    const std::uint64_t version = mesh.broker(0).access_version();
+    const std::uint64_t version = mesh.broker(0).versions().access;
     mesh.administer(AlterUserRequest{"ann", key, std::vector<ScramVerifier>{}, {.connections = 2}});
-    CHECK(mesh.broker(0).access_version() != version);
+    CHECK(mesh.broker(0).versions().access != version);
     CHECK(mesh.broker(0).users().quota_of(first) == Quota{2, 1'000, 0});  // the same key keeps its connections
     CHECK_FALSE(mesh.users_at(0).at(0).has_password);
     CHECK_FALSE(body_of<UserResponse>(mesh.ask(0, RemovePermissionRequest{"ann", {}, {}, "t"})).changed);

@@ -75,9 +75,9 @@ ErrorCode outcome_of(BrokerShell& shell, const RequestBody& request) {
 TEST_CASE("old keys are forgotten, and present ones stay reserved", "[user_forgetting]") {
     RotatingMesh mesh(GENERATE(1U, 3U));
     mesh.add_users();
-    const std::uint64_t version = mesh.broker(0).access_version();
+    const std::uint64_t version = mesh.broker(0).versions().access;
     mesh.remove_and_forget_bob();
-    CHECK(mesh.broker(0).access_version() == version + 1 + 2 * kRotationsForRound);
+    CHECK(mesh.broker(0).versions().access == version + 1 + 2 * kRotationsForRound);
     mesh.restart(0);
     mesh.pass(4'000);
     CHECK(mesh.metric(0, "sedge_registers") < kFewRegisters);
