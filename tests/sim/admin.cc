@@ -13,6 +13,8 @@ Config draw_config(Random& random) {
     if (random.one_in(3)) config.emplace_back("retention_bytes", kSizes[random.below(4)]);
     constexpr std::string_view kBatches[] = {"32KB", "64KB", "200KB"};
     if (random.one_in(4)) config.emplace_back("max_batch_bytes", kBatches[random.below(3)]);
+    constexpr std::string_view kLingers[] = {"0s", "5ms", "100ms", "2s"};
+    if (random.one_in(4)) config.emplace_back("linger", kLingers[random.below(4)]);
     return config;
 }
 

@@ -131,6 +131,7 @@ void FarRun::build() {
     partitions_ = static_cast<std::uint32_t>(random_.between(1, 3));
     world_.ask(*site_, CreateTopicRequest{kPushedTopic, partitions_, static_cast<std::uint32_t>(site_->size()), {}});
     LinkDefinition link = side_->link();
+    link.every_ms = time_.draw_every_ms();
     has_letters_ = random_.one_in(3);
     if (has_letters_) link.remote.dead_letter = kLettersTopic;
     if (random_.one_in(5)) link.rate = random_.magnitude(30'000, 1'000'000);

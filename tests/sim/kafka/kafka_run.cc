@@ -70,11 +70,14 @@ void KafkaRun::form_mesh() {
     }
     world_.pass(2'500);
     for (std::size_t index = 0; index < site.size(); ++index) {
-        require(world_.until([&] { return site.feature_level(index) >= node::kFeatureLevel3; }),
+        require(world_.until([&] { return site.feature_level(index) >= node::kFeatureLevel4; }),
                 "a new mesh reaches the newest feature level");
     }
     for (const char* topic : {"t", "purged"}) {
-        const CreateTopicRequest request{topic, ModelProducer::kPartitions, kKafkaNodes, {{"min_insync", "2"}}};
+        const CreateTopicRequest request{topic,
+                                         ModelProducer::kPartitions,
+                                         kKafkaNodes,
+                                         {{"min_insync", "2"}, {"linger", world_.time.draw_linger()}}};
         require(world_.ask(request).error() == nullptr, "a topic can be created");
     }
     world_.pass(500);

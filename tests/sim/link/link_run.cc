@@ -117,6 +117,8 @@ void LinkRun::add_site(const std::string& name, std::size_t nodes) {
     if (!is_two_way_ && random_.one_in(2)) link.as = name + ".{topic}";
     link.compression = std::array{"zstd", "lz4", "none"}[to_size(random_.below(3))];
     if (random_.one_in(5)) link.rate = random_.magnitude(20'000, 200'000);
+    link.every_ms = time_.draw_every_ms();
+    if (link.every_ms != 0 && random_.one_in(3)) link.topic_priorities = {{"t", 2}};
     link.keep_until_sent = theme_ == Theme::keeps_until_sent;
     if (link.keep_until_sent) world_.ledger().demand_all_of(site.mesh_id());
     // Two links share the line, and one of them has priority.
@@ -136,6 +138,7 @@ CreateTopicRequest LinkRun::creation_of(const Source& source) const {
     CreateTopicRequest request{source.topic, partitions_, static_cast<std::uint32_t>(source.site->size()), {}};
     if (theme_ <= Theme::keeps_until_sent) request.config.emplace_back("retention", "1s");
     if (theme_ == Theme::compaction) request.config.emplace_back("cleanup", "compact");
+    request.config.emplace_back("linger", time_.draw_linger());
     return request;
 }
 
@@ -357,6 +360,8 @@ std::span<const std::string_view> link_marks() {
                                          "quorums forced",
                                          "oldest records dropped",
                                          "sources deleted with unsent records",
+                                         "topics that linger",
+                                         "links with rounds",
                                          "silent lines",
                                          "power cuts",
                                          "pieces that arrive after their connection is closed"});

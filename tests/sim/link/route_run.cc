@@ -132,6 +132,7 @@ RouteRun::Edge& RouteRun::add_edge(Site& from, Site& to, bool pushes) {
                         {(pushes ? to : from).name() + ":1"}};
     (pushes ? link.push : link.pull) = {std::string(kRoutedTopic)};
     link.keep_until_sent = pushes && random_.one_in(3);
+    link.every_ms = time_.draw_every_ms();
     return edges_.emplace_back(Edge{&from, &to, link});
 }
 

@@ -10,6 +10,18 @@
 
 namespace sedge::sim {
 
+std::string_view Timeline::draw_linger() {
+    if (seed_ % 47 < 35) return "0s";
+    mark("topics that linger");
+    return random.one_in(3) ? "2s" : random.one_in(2) ? "300ms" : "20ms";
+}
+
+std::uint64_t Timeline::draw_every_ms() {
+    if (seed_ % 53 < 36) return 0;
+    mark("links with rounds");
+    return random.magnitude(limits::kMinLinkEveryMs, 4'000);
+}
+
 void Timeline::note(const std::string& what) const {
     if (is_verbose_) std::printf("%10.3f ms  %s\n", static_cast<double>(clock.now_us()) / 1000.0, what.c_str());
 }

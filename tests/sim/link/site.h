@@ -19,7 +19,7 @@ namespace sedge::sim {
 // What all parts of such a world share.
 class Timeline {
   public:
-    Timeline(std::uint64_t seed, bool is_verbose) : random(seed), is_verbose_(is_verbose) {}
+    Timeline(std::uint64_t seed, bool is_verbose) : random(seed), seed_(seed), is_verbose_(is_verbose) {}
 
     void later(std::uint64_t delay_us, EventQueue::Action action) {
         events.schedule(clock.now_us() + delay_us, std::move(action));
@@ -27,6 +27,9 @@ class Timeline {
     void mark(std::string_view what) { ++marks[std::string(what)]; }
     void note(const std::string& what) const;
     bool is_verbose() const { return is_verbose_; }
+    // For the topics and the links of this run. Most seeds give 0, and then draw nothing.
+    std::string_view draw_linger();
+    std::uint64_t draw_every_ms();
 
     Random random;
     VirtualClock clock;
@@ -35,6 +38,7 @@ class Timeline {
     std::map<std::string, std::uint64_t, std::less<>> marks;
 
   private:
+    std::uint64_t seed_;
     bool is_verbose_;
 };
 

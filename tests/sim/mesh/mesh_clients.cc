@@ -356,6 +356,7 @@ void MeshAdmin::create(std::uint64_t now_us, const MeshTopic& topic) {
     if (topic.compacts)
         request.config.insert(request.config.end(), {{"cleanup", topic.expires() ? "compact,delete" : "compact"},
                                                      {"tombstone_retention", tombstone_retention}, {"compaction_lag", lag}});
+    if (!topic.linger.empty()) request.config.emplace_back("linger", topic.linger);
     if (topic.has_fixed_partitions) request.config.emplace_back("partitions_fixed", "true");
     send(now_us, request);
 }

@@ -27,6 +27,7 @@ struct MeshTopic {
     bool compacts = false;
     std::uint64_t tombstone_ms = 0, compaction_lag_ms = 0;
     bool has_fixed_partitions = false;
+    std::string linger = {};
     bool expires() const { return !retention.empty() || !retention_bytes.empty(); }
 };
 

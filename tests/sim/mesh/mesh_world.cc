@@ -96,6 +96,8 @@ void MeshWorld::make_topics() {
         if (world_.random.one_in(6)) topic.retention_bytes = "8KB";  // also when nobody knows the time
         if (world_.scenario.has_budgets) topic.retention = "30d", topic.retention_bytes = {};  // only purges and drops remove records
         if (world_.scenario.has_restorers) topic.retention = topic.retention_bytes = "";  // as during a restore
+        if (world_.options.seed % 7 == 3 && world_.nodes.front()->feature_level >= node::kFeatureLevel4)
+            topic.linger = world_.random.one_in(2) ? "10ms" : "200ms";
         world_.topics.push_back(topic);
     }
 }

@@ -139,10 +139,10 @@ void EngineHost::reset_connections() {
 void EngineHost::follow_access() {
     MeshNode& node = around_.site.node(node_);
     if (!node.running()) return;
-    const std::uint64_t version = node.broker().access_version();
+    const std::uint64_t version = node.broker().versions().access;
     if (std::exchange(access_version_, version) != version)
         post([](mq::MqttBroker& broker) { broker.on_access_changed(); });
-    if (const std::uint64_t mesh = node.broker().mesh_version(); std::exchange(mesh_version_, mesh) != mesh)
+    if (const std::uint64_t mesh = node.broker().versions().mesh; std::exchange(mesh_version_, mesh) != mesh)
         post([](mq::MqttBroker& broker) { broker.on_mesh_changed(); });
 }
 
@@ -308,6 +308,7 @@ void EngineHost::poll() {
     while (channel_.has_request()) {
         gateway::EncodedRequest request = channel_.take_request();
         planter_.plant(request);
+        on_response(planter_.early_response(request), {});
         use_core_time(request);
         if (!responds_itself(request)) submit(std::move(request));
     }

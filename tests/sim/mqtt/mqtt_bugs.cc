@@ -31,6 +31,7 @@ std::span<const MqttBugName> mqtt_bugs() {
         MqttBugName{MqttBug::needs_nothing, "needs_nothing", 320},
         MqttBugName{MqttBug::forget_mark, "forget_mark", 130},
         MqttBugName{MqttBug::forget_seam_ends, "forget_seam_ends"},
+        MqttBugName{MqttBug::trust_linger, "trust_linger", 35},
     };
     return kAll;
 }
@@ -64,6 +65,16 @@ void MqttBugPlanter::plant(gateway::EncodedRequest& encoded) {
         }
     }
     encode_request(request.correlation_id, request.body, encoded.header);
+}
+
+Buffer MqttBugPlanter::early_response(const gateway::EncodedRequest& encoded) const {
+    Buffer header;
+    if (bug_ != MqttBug::trust_linger || encoded.stamp.linger_ms.value_or(0) == 0) return header;
+    const Request request = std::get<Request>(decode_request(encoded.header));
+    const auto* produce = std::get_if<ProduceRequest>(&request.body);
+    if (produce != nullptr && !produce->topic.starts_with("__"))
+        encode_response(request.correlation_id, ProduceResponse(), header);
+    return header;
 }
 
 void MqttBugPlanter::plant_in_response(Buffer& header) {

@@ -31,6 +31,7 @@ enum class MqttBug : std::uint8_t {
     needs_nothing,       // a session's next holder raises no floor
     forget_mark,         // the first record behind a seam does not say so
     forget_seam_ends,    // a seam has its topics' starts in place of their ends
+    trust_linger,        // a publish is acknowledged while it still lingers
 };
 
 struct MqttBugName {
@@ -45,6 +46,8 @@ class MqttBugPlanter {
     explicit MqttBugPlanter(MqttBug bug) : bug_(bug) {}
     void plant(gateway::EncodedRequest& encoded);
     void plant_in_response(Buffer& header);
+    // The response that the engine gets at once; empty if there is none.
+    Buffer early_response(const gateway::EncodedRequest& encoded) const;
 
   private:
     Buffer with_bug(std::string_view topic, ByteView batch);

@@ -94,6 +94,10 @@ void MqttRun::run() {
     if (has_spare_topic(seed_))
         faults_.operate(0, CreateTopicRequest{"spare", 2, static_cast<std::uint32_t>(world_.site.size()), {}});
     world_.pass(random_.magnitude(100, 2'000));
+    for (const char* topic : {"mqtt", "exact", "status"}) {
+        const std::string_view linger = speed_of_seed(seed_) == 1 ? time().draw_linger() : "0s";
+        if (linger != "0s") faults_.operate(0, AlterTopicRequest{topic, {{"linger", linger}}});
+    }
     for (std::uint64_t done = 0; done < restores_of_seed(seed_); ++done) {
         faults_.run(random_.between(1'000, kMqttFaultsMs));
         restore();
@@ -212,7 +216,8 @@ MeshResult run_mqtt(std::uint64_t seed, MqttBug bug, bool is_verbose) {
 }
 
 std::span<const std::string_view> mqtt_marks() {
-    static constexpr std::array<std::string_view, 23> kAll{"old disks",
+    static constexpr std::array<std::string_view, 24> kAll{"old disks",
+                                                           "topics that linger",
                                                            "topics recovered",
                                                            "retained records of programs",
                                                            "retained messages under faults",

@@ -160,6 +160,7 @@ void SettingsRun::recreate_topic(Site& site) {
 
 void SettingsRun::link(std::size_t from, std::size_t to, bool pushes, bool pulls) {
     LinkDefinition link{"link" + std::to_string(links_.size())};
+    link.every_ms = time_.draw_every_ms();
     for (std::size_t i = sites_.at(to)->size(); i > 0; --i)
         link.remotes.push_back(sites_.at(to)->name() + ":" + std::to_string(i));
     if (pushes) link.push = {std::string(kSettingsTopic)};
