@@ -7,6 +7,11 @@
 #include "node/core/log/replica_role.h"
 
 namespace sedge::node {
+namespace {
+
+constexpr std::uint64_t kNextBatchMs = 1'000, kNegligibleWaitMs = 50;
+
+}  // namespace
 
 LingeringProduce::LingeringProduce(ConnectionId from, std::uint64_t correlation_id, const ProduceRequest& request,
                                    ByteView batch)
@@ -16,15 +21,22 @@ LingeringProduce::LingeringProduce(ConnectionId from, std::uint64_t correlation_
 
 Request LingeringProduce::request() const { return std::get<Request>(decode_request(header_)); }
 
-std::size_t LingeringProduces::add(Partition& partition, ProducerId producer, LingeringProduce produce) {
+std::size_t LingeringProduces::add(Partition& partition, LingeringProduce produce) {
     assert(is_led_here(partition));
     partition.has_lingering = true;
-    entries_.push_back({std::move(produce), partition.id, appender_.append_epoch(partition), partition.life, producer});
+    entries_.push_back({std::move(produce), partition.id, appender_.append_epoch(partition), partition.life});
     return bytes_[partition.id] += entries_.back().produce.size_bytes();
 }
 
-bool LingeringProduces::take_held_back(Now now, ProducerId producer, const Partition& partition) {
-    return now.monotonic_ms < held_back_until_ms_ && held_back_.erase({producer, partition.id}) != 0;
+bool LingeringProduces::has_waited(Now now, const BatchHeader& batch) {
+    if (const auto found = ended_waits_.find(batch.producer_id); found != ended_waits_.end()) {
+        const Wait& wait = found->second;
+        if (now.monotonic_ms < wait.ended_ms + kNextBatchMs && batch.base_timestamp_ms >= wait.timestamp_ms &&
+            batch.base_timestamp_ms - wait.timestamp_ms + kNegligibleWaitMs < wait.ended_ms - wait.began_ms)
+            return true;
+    }
+    waits_.try_emplace(batch.producer_id, Wait{batch.max_timestamp_ms, now.monotonic_ms});
+    return false;
 }
 
 bool LingeringProduces::is_leadership_ending() const {
@@ -37,14 +49,11 @@ bool LingeringProduces::is_leadership_ending() const {
 }
 
 std::vector<LingeringProduces::Entry> LingeringProduces::take(Now now) {
-    constexpr std::uint64_t kNextBatchMs = 1'000;
-    if (now.monotonic_ms >= held_back_until_ms_) held_back_.clear();
-    std::map<ProducerId, std::size_t> batches;
-    for (const Entry& each : entries_) ++batches[each.producer];
-    for (const Entry& each : entries_) {
-        if (each.producer == ProducerId{} || batches[each.producer] < limits::kBatchesInFlight) continue;
-        if (held_back_.empty()) held_back_until_ms_ = now.monotonic_ms + kNextBatchMs;
-        held_back_.emplace(each.producer, each.partition);
+    std::erase_if(ended_waits_,
+                  [now](const auto& each) { return now.monotonic_ms >= each.second.ended_ms + kNextBatchMs; });
+    for (const auto& [producer, wait] : std::exchange(waits_, {})) {
+        if (now.monotonic_ms > wait.began_ms + kNegligibleWaitMs)
+            ended_waits_[producer] = {wait.timestamp_ms, wait.began_ms, now.monotonic_ms};
     }
     for (const auto& [id, bytes] : std::exchange(bytes_, {})) {
         if (Partition* partition = catalogue_.find(id)) partition->has_lingering = false;

@@ -8,8 +8,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <set>
-#include <utility>
 #include <vector>
 
 #include "node/core/base/inbound_message.h"
@@ -44,16 +42,16 @@ class LingeringProduces {
         PartitionId partition;
         Epoch epoch;
         std::uint16_t life = 0;
-        ProducerId producer;
     };
 
     LingeringProduces(Catalogue& catalogue, const LogAppender& appender) : catalogue_(catalogue), appender_(appender) {}
 
     bool empty() const { return entries_.empty(); }
     // Returns the bytes that wait for the partition.
-    std::size_t add(Partition& partition, ProducerId producer, LingeringProduce produce);
-    // True once, just after a round that has filled the producer's window: its next batch has waited already.
-    bool take_held_back(Now now, ProducerId producer, const Partition& partition);
+    std::size_t add(Partition& partition, LingeringProduce produce);
+    // Notes a client's batch that is about to linger. True if it has waited at its producer in the last round already,
+    // behind a full window. Only the producer's own timestamps are compared.
+    bool has_waited(Now now, const BatchHeader& batch);
     // One of the partitions has another leader, or waits for its records before it gets one.
     bool is_leadership_ending() const;
     // In the order of their arrival.
@@ -66,8 +64,11 @@ class LingeringProduces {
     const LogAppender& appender_;
     std::vector<Entry> entries_;
     std::map<PartitionId, std::size_t> bytes_;
-    std::set<std::pair<ProducerId, PartitionId>> held_back_;
-    std::uint64_t held_back_until_ms_ = 0;
+    // Of each producer's first batch in this round, and in the last ones.
+    struct Wait {
+        std::uint64_t timestamp_ms = 0, began_ms = 0, ended_ms = 0;
+    };
+    std::map<ProducerId, Wait> waits_, ended_waits_;
 };
 
 }  // namespace sedge::node

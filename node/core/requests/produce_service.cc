@@ -120,13 +120,10 @@ bool ProduceService::lingers(const Call& call, const Topic& topic, Partition& pa
     const ProduceRequest& request = call.request;
     const bool is_full =
         timer.is_hurried() || batch.size() + request.value.value_or(ByteView()).size() >= kFullRoundBytes;
-    // A gateway that names the time has gathered its records itself.
-    const ProducerId producer =
-        batch.empty() || call.from.stamp.linger_ms ? ProducerId{} : read_batch_header(batch)->producer_id;
-    // A refusal does not wait either.
-    if (lingering_.take_held_back(call.now, producer, partition) || left_ms == 0 || is_full || !is_ordinary ||
-        request.at_offset || !request.condition.empty() ||
-        !replicas_.admit(call.now, topic, partition, request.acks).ok()) {
+    // A refusal does not wait either. A gateway that names the time has gathered its records itself.
+    if (left_ms == 0 || is_full || !is_ordinary || request.at_offset || !request.condition.empty() ||
+        !replicas_.admit(call.now, topic, partition, request.acks).ok() ||
+        (!batch.empty() && !call.from.stamp.linger_ms && lingering_.has_waited(call.now, *read_batch_header(batch)))) {
         timer.hurry();
         store_lingering(call.now);
         return false;
@@ -135,7 +132,7 @@ bool ProduceService::lingers(const Call& call, const Topic& topic, Partition& pa
     if (batch.empty() && !dated.timestamp_ms) dated.timestamp_ms = call.now.wall_ms;
     LingeringProduce produce(call.from, call.correlation_id, dated, batch);
     timer.add(call.now.monotonic_ms + left_ms, produce.size_bytes());
-    if (lingering_.add(partition, producer, std::move(produce)) >= config.max_batch_bytes) timer.hurry();
+    if (lingering_.add(partition, std::move(produce)) >= config.max_batch_bytes) timer.hurry();
     return true;
 }
 
@@ -149,7 +146,9 @@ void ProduceService::store_lingering(Now now) {
         const Request request = each.produce.request();
         const Call call{now, each.produce.from(), request.correlation_id, std::get<ProduceRequest>(request.body),
                         lingering_.partition_of(each)};
-        if (call.lingered_for == nullptr) {
+        if (const Topic* topic = catalogue_.find(each.partition.topic); topic == nullptr || topic->is_ending) {
+            finish(call, no_topic(call.request.topic));
+        } else if (call.lingered_for == nullptr) {
             finish(call, {ErrorCode::not_leader,
                           node_name(options_) + " no longer leads the partition, and has stored nothing; try again"});
         } else {

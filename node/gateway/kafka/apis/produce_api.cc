@@ -82,7 +82,6 @@ class ProduceCall {
         transactional_.prepare([this, all = std::move(streams)]() mutable {
             order_.enqueue(
                 std::move(all), [this] { send(); }, call_.now_ms());
-            transactional_.skip_linger();  // if it has not left yet, it waits for a batch that lingers
         });
     }
 

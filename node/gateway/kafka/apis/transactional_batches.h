@@ -20,7 +20,6 @@ class TransactionalBatches {
     void prepare(KafkaCall::Task then);
 
     // If the partitions could not be added, nothing is sent, and the handler gets that error at once.
-    void skip_linger() { stamp_.linger_ms = 0; }
     void send(const ProduceManyRequest& request, const RequestChannel::Handler& handler, Buffer body);
     // For any batch of the request. Returns the error that the client gets.
     KafkaError on_failure(NamedPartition partition, ErrorCode code);
