@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cassert>
 #include <iterator>
+#include <map>
+#include <set>
 #include <utility>
 
 #include "node/core/access/member_owner.h"
@@ -274,11 +276,36 @@ SyncPolicy GroupLog::policy_of(const CommitOffsetsRequest& commit) const {
         const Topic* topic = catalogue_.find(each.topic);
         if (topic == nullptr) return {};
         policy.restrict_to(topic->description.config.sync_policy());
-        if (policy.linger_ms == 0) continue;
-        const auto end = listener_->log_end({topic->description.id, each.partition});
-        if (!end || each.offset < end->offset) policy.linger_ms = 0;
     }
+    if (policy.linger_ms != 0 && !has_caught_up(commit)) policy.linger_ms = 0;
     return policy;
+}
+
+// The coordinator does not know the partitions of a Kafka member, so all of its topics' partitions count.
+bool GroupLog::has_caught_up(const CommitOffsetsRequest& commit) const {
+    const ConsumerGroup new_group;
+    const auto found = term_.coordinator->groups().find(commit.group);
+    const ConsumerGroup& group = found == term_.coordinator->groups().end() ? new_group : found->second;
+    std::map<PartitionId, Offset> next;
+    std::set<TopicId> topics;
+    for (const GroupOffset& each : commit.offsets) {
+        const TopicId topic = catalogue_.find(each.topic)->description.id;
+        topics.insert(topic);
+        next[{topic, each.partition}] = each.offset;
+    }
+    const auto add = [&](const PartitionId& id) {
+        next.try_emplace(id, group.resume_position(id).value_or(ReadPosition()).next);
+    };
+    if (const GroupMember* member = group.members.find(commit.member)) {
+        for (const auto& [id, epoch] : member->assigned) add(id);
+    } else {
+        for (const TopicId& topic : topics)
+            for (const auto& partition : catalogue_.find(topic)->partitions) add(partition->id);
+    }
+    return std::ranges::all_of(next, [this](const auto& each) {
+        const auto end = listener_->log_end(each.first);
+        return end && each.second >= end->offset;
+    });
 }
 
 void GroupLog::store_commit(Now now, Topic& topic, const RequestStamp& stamp, SyncPolicy policy,

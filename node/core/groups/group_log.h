@@ -111,6 +111,7 @@ class GroupLog final : public LeaseWaiter, public Part, private ReadOwner {
     GroupCoordinator::Output commit_in_order(Now now, const GroupCoordinator::Asker& asker, const RequestBody& request,
                                              GroupRoom capacity);
     SyncPolicy policy_of(const CommitOffsetsRequest& commit) const;
+    bool has_caught_up(const CommitOffsetsRequest& commit) const;
     void store_commit(Now now, Topic& topic, const RequestStamp& stamp, SyncPolicy policy,
                       GroupCoordinator::Output output);
     // Returns the coordinator's log. If this node no longer leads it, discards the coordinator and returns null.

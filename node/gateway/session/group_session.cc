@@ -159,6 +159,9 @@ bool GroupSession::is_committed(PartitionIndex partition) const {
 std::uint64_t GroupSession::commit_if_due(std::uint64_t now_ms) {
     if (std::exchange(seen_generation_, consumer_.generation()) != consumer_.generation()) has_progressed_ = true;
     if (!has_progressed_ || commit_call_.is_pending() || membership_.epoch() == 0) return kNeverMs;
+    // The records of a burst share their commit.
+    if (has_committed_start_ && now_ms >= next_commit_ms_ + 2 * kCommitIntervalMs)
+        next_commit_ms_ = now_ms + kCommitIntervalMs / 2;
     const std::uint64_t due_ms = std::max(commit_retry_.due_ms(), handover_ ? 0 : next_commit_ms_);
     if (now_ms < due_ms) return due_ms;
     has_progressed_ = false;
