@@ -181,7 +181,7 @@ Handling ClientSession::on_packet(const Packet& packet) {
 void ClientSession::on_acknowledgement(const Packet& packet) {
     SendWindow& window = delivery().window();
     if (const auto* puback = std::get_if<Puback>(&packet)) {
-        window.on_puback(puback->id);
+        if (!window.on_puback(puback->id)) return;
     } else if (const auto* pubrec = std::get_if<Pubrec>(&packet)) {
         window.on_pubrec(*pubrec);
     } else if (const auto* pubcomp = std::get_if<Pubcomp>(&packet)) {

@@ -112,10 +112,10 @@ Handling PublishIntake::store(const Publish& publish, MappedTopic& topic, const 
     SessionServices& services = core_.services;
     Pending pending{{}, {}, publish.id, publish.qos};
     pending.is_staged = publish.qos == QoS::exactly_once && core_.is_persistent();
-    if (!pending_.empty() && pending.is_staged != is_staging_) {
-        services.context.linger.hurry();
-        return Handling::later;
-    }
+    // A transaction would overtake what is gathered, and an acknowledgement would wait behind it.
+    const bool is_prompt = publish.qos != QoS::at_most_once && topic.sync_policy().linger_ms == 0;
+    if (pending.is_staged || (is_prompt && !pending_.empty())) services.context.linger.hurry();
+    if (!pending_.empty() && pending.is_staged != is_staging_) return Handling::later;
     if (pending.is_staged) {
         // Half of the budget stays for the other kind, which must go on while transactions cannot.
         if (services.context.memory.queued_bytes >= kMaxTotalQueuedBytes / 2 || core_.has_unstored())

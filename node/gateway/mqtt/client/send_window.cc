@@ -100,11 +100,13 @@ void SendWindow::release(Sent& sent) {
     core_.wire.send_in_order(Pubrel{sent.message.id});
 }
 
-void SendWindow::on_puback(PacketId id) {
+bool SendWindow::on_puback(PacketId id) {
     const auto sent = find(id);
-    if (sent == sent_.end() || sent->message.qos != QoS::at_least_once) return;
+    if (sent == sent_.end() || sent->message.qos != QoS::at_least_once) return false;
+    const bool was_stored = sent->receipt.slot == 0;
     core_.services.shares.directory().settle(sent->receipt, true);
     erase(sent);
+    return was_stored;
 }
 
 void SendWindow::on_pubrec(const Pubrec& pubrec) {

@@ -39,7 +39,8 @@ class SendWindow {
     // Sends that one. Without a message, because it is released, gone or forbidden, only its exchange is finished.
     void repeat(const MqttMessage* message, const DeliveryTerms& terms);
 
-    void on_puback(PacketId id);
+    // False if the stored session stays as it is.
+    bool on_puback(PacketId id);
     void on_pubrec(const Pubrec& pubrec);
     void on_pubcomp(PacketId id);
     // The connection has ended. Shared messages go back to their slots.

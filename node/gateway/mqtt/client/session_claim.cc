@@ -11,6 +11,7 @@ namespace {
 
 // A claim loses if its node had not yet read a competing one. The next attempt has.
 constexpr int kMaxClaimAttempts = 3;
+constexpr std::uint64_t kGatheredPublishesMs = 500;
 
 std::string assigned_client_id(EngineContext& context) {
     constexpr std::string_view kDigits = "0123456789abcdef";
@@ -181,11 +182,24 @@ bool SessionClaim::awaits_unfenced_batches(const SessionHeader& holder) {
     return context.now_ms() < *settled_ms_ + kUnfencedMs;
 }
 
+// The holder sends what it has gathered for `linger` as soon as it reads the claim. The floors would refuse that.
+bool SessionClaim::awaits_gathered_publishes(const SessionHeader& holder) {
+    EngineContext& context = core_.context();
+    MeshView& mesh = core_.services.mesh;
+    const auto lingers = [](const MappedTopic* topic) { return topic->sync_policy().linger_ms != 0; };
+    if (holder.kind != SessionHeader::Kind::connected || holder.node == context.options.node_name ||
+        !mesh.is_alive(holder.node) || std::ranges::none_of(mesh.existing_topics(), lingers))
+        return false;
+    if (!settled_ms_) settled_ms_ = context.now_ms();
+    return context.now_ms() < *settled_ms_ + kGatheredPublishesMs;
+}
+
 SessionClaim::Outcome SessionClaim::confirm() {
     if (!core_.lease->is_settled()) return Outcome::pending;
     const SessionTable& table = core_.services.table;
-    core_.lease->follow_former_holders();
     const SessionRow* row = table.state_row(id_);
+    if (row != nullptr && awaits_gathered_publishes(row->header())) return Outcome::pending;
+    core_.lease->follow_former_holders();
     if (row == nullptr) return Outcome::held;
     const Access access = access_to(row->header());
     if (access == Access::pending) return Outcome::pending;

@@ -53,6 +53,7 @@ class SessionClaim {
     Outcome acquire();
     Outcome confirm();
     bool awaits_unfenced_batches(const SessionHeader& holder);
+    bool awaits_gathered_publishes(const SessionHeader& holder);
     Access access_to(const SessionHeader& holder);
     Outcome deny();
     bool may_be_provisional();
