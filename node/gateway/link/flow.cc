@@ -155,13 +155,14 @@ void Flow::copy(Moment& moment, std::optional<std::uint32_t> rival_priority) {
 
 void Flow::await_urgent_records(Moment& moment) {
     PartitionCopies urgent = copies_;
-    std::erase_if(urgent, [](const auto& copy) { return !copy->goes_at_once(); });
+    std::erase_if(urgent, [this](const auto& copy) { return !route_.goes_at_once(copy->pair().priority); });
     reader_.poll(moment, urgent, 0);
 }
 
 bool Flow::is_urgent() const {
-    return std::ranges::any_of(
-        copies_, [this](const auto& copy) { return copy->goes_at_once() && (route_.is_pull() || copy->is_behind()); });
+    return std::ranges::any_of(copies_, [this](const auto& copy) {
+        return route_.goes_at_once(copy->pair().priority) && (route_.is_pull() || copy->is_behind());
+    });
 }
 
 bool Flow::has_finished_round() const {
@@ -172,7 +173,7 @@ bool Flow::has_finished_round() const {
 std::optional<std::uint32_t> Flow::find_backlog_priority(Moment& moment) const {
     std::optional<std::uint32_t> highest;
     for (const auto& copy : copies_)
-        if (copy->is_behind() && !copy->is_gathering() && copy->may_act(moment))
+        if (copy->is_behind() && !is_gathering(copy->need()) && copy->may_act(moment))
             highest = std::max(highest.value_or(0), copy->pair().priority);
     return highest;
 }

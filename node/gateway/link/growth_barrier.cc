@@ -20,7 +20,7 @@ std::uint32_t next_awaited_count(const SourceGrowth& growth, const PartitionCopi
 bool has_delivered(const SourceGrowth& growth, const PartitionCopy& copy, Offset until) {
     if (const auto key = growth.held_in(copy.index())) until = std::min(until, key->offset);
     // The end of a partition that cannot be read may be too low.
-    const bool knows_end = copy.is_behind() || copy.may_wait();
+    const bool knows_end = copy.is_behind() || copy.need() != CopyNeed::retry;
     return copy.stage() == PartitionCopy::Stage::records && knows_end &&
            copy.lag_records() <= copy.end() - std::min(until, copy.end());
 }
@@ -31,6 +31,7 @@ void GrowthBarrier::poll(TopicPair& pair, const PartitionCopies& copies) {
     SourceGrowth& growth = pair.growth;
     for (;;) {
         const std::uint32_t count = next_awaited_count(growth, copies);
+        pair.is_at_barrier = count != 0;
         if (std::exchange(count_, count) != count) {
             ends_.clear();
             if (count != 0) description_ = pair.description_wanted = pair.descriptions_asked + 1;

@@ -47,7 +47,7 @@ Link::Link(LinkDefinition definition, RequestChannel& local, Dialer& dialer, con
 void Link::alter(const LinkDefinition& definition) {
     if (definition.memory.resumes != definition_.memory.resumes || definition.paused != definition_.paused) {
         ++tuning_.resumes;
-        uplink_.end_pause();
+        is_resumed_ = true;
         rounds_.begin_now();
     }
     definition_ = definition;
@@ -55,6 +55,12 @@ void Link::alter(const LinkDefinition& definition) {
 
 void Link::poll(Moment& moment, const Backlogs& rivals, const All& all) {
     if (!knows_own_mesh(moment)) return;
+    if (std::exchange(is_resumed_, false)) {
+        // A connection to another system has pauses of its own.
+        if (is_connected_ && status(moment.now_ms(), moment.now_ms()).stall) uplink_.close();
+        follow_connection();
+        uplink_.end_pause();
+    }
     if (!definition_.paused) rounds_.poll(moment);
     if (definition_.paused || rounds_.has_hung_up())
         uplink_.close();
@@ -84,7 +90,7 @@ void Link::poll(Moment& moment, const Backlogs& rivals, const All& all) {
     }
     follow_connection();
     if (system_) system_->poll(moment);
-    if (rounds_.are_long() && !definition_.paused) connect_for_rounds(moment);
+    if (rounds_.may_hang_up() && !definition_.paused) connect_for_rounds(moment);
     take_notes(moment);
 
     const std::uint64_t now_ms = moment.now_ms();
@@ -142,8 +148,10 @@ void Link::connect_for_rounds(Moment& moment) {
     if (std::ranges::any_of(flows_, [](const auto& flow) { return flow && flow->is_urgent(); })) {
         rounds_.stay_connected(now_ms);
     } else if (!had_hung_up) {
-        rounds_.hang_up_if(moment, has_finished_round() && !uplink_.awaits_response(now_ms) &&
-                                       !values_.is_busy_by(now_ms + 2 * tuning_.patience_ms));
+        // Only a connection can end a stall.
+        const bool is_done = has_finished_round() && !uplink_.awaits_response(now_ms) &&
+                             !values_.is_busy_by(now_ms + 2 * tuning_.patience_ms) && !status(now_ms, now_ms).stall;
+        rounds_.hang_up_if(moment, is_done, values_.has_topics());
     } else if (auto& push = flows_[0]) {
         push->await_urgent_records(moment);
     }
@@ -235,7 +243,7 @@ LinkStatus Link::status(std::uint64_t now_ms, std::uint64_t wall_ms) const {
         if (topic.stall) topic.stall->since_ms = to_wall_ms(topic.stall->since_ms, now_ms, wall_ms);
         if (!status.stall) status.stall = topic.stall;
     }
-    if (definition_.every_ms != 0 && !definition_.paused && has_finished_round())
+    if (definition_.every_ms != 0 && (flows_[0] || flows_[1]) && !definition_.paused && has_finished_round())
         status.next_round_in_ms = rounds_.next_ms() - std::min(rounds_.next_ms(), now_ms);
     status.state = state(status);
     add_rates(status, now_ms);

@@ -64,7 +64,7 @@ class Link {
     TopicWatch local_watch_{definition_, tuning_, local_}, far_watch_{definition_, tuning_, far_};
     RequestChannel::Call hello_;
     Trouble hello_trouble_;
-    bool is_connected_ = false;
+    bool is_connected_ = false, is_resumed_ = false;
     std::array<std::optional<Flow>, 2> flows_;  // push, pull
     LinkNotes notes_{definition_, tuning_, local_.channel};
     ValueChecks values_;

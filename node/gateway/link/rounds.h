@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <utility>
 
 #include "node/gateway/link/route.h"
 
@@ -20,7 +21,7 @@ class Rounds {
     void poll(Moment& moment) {
         if (link_.every_ms == 0 || !moment.has_reached(next_ms_)) return;
         ++number_;
-        has_hung_up_ = false;
+        has_hung_up_ = is_repeated_ = false;
         done_ms_ = kNeverMs;
         const bool is_on_time = next_ms_ != 0 && moment.now_ms() < next_ms_ + link_.every_ms;
         next_ms_ = (is_on_time ? next_ms_ : moment.now_ms()) + link_.every_ms;
@@ -32,15 +33,20 @@ class Rounds {
         has_hung_up_ = false;
         stays_until_ms_ = now_ms + tuning_.silence_ms;
     }
-    // Whether a connection between the rounds would need a keep-alive. A broker sends only while it has one.
-    bool are_long() const {
-        return link_.every_ms >= keep_alive_of(link_, tuning_) &&
-               (remote_kind_of(link_) != RemoteKind::mqtt || link_.pull.empty());
+    // A broker sends only while it has a connection.
+    bool may_hang_up() const {
+        return has_long_rounds(link_, tuning_) && (remote_kind_of(link_) != RemoteKind::mqtt || link_.pull.empty());
     }
-    // `is_done` must hold for a moment, since a response may lead to further work.
-    void hang_up_if(Moment& moment, bool is_done) {
+    // `is_done` must hold for a moment, since a response may lead to further work. `settles_keys`: the sides write
+    // their winners only after the round's records, so the round is repeated once.
+    void hang_up_if(Moment& moment, bool is_done, bool settles_keys) {
         done_ms_ = is_done ? std::min(done_ms_, moment.now_ms()) : kNeverMs;
         has_hung_up_ = is_done && moment.has_reached(std::max(done_ms_ + tuning_.survey_ms, stays_until_ms_));
+        if (!has_hung_up_ || !settles_keys || std::exchange(is_repeated_, true)) return;
+        ++number_;
+        has_hung_up_ = false;
+        done_ms_ = kNeverMs;
+        moment.wake_at(moment.now_ms());
     }
 
   private:
@@ -48,7 +54,7 @@ class Rounds {
     const LinkTuning& tuning_;
     std::uint64_t number_ = 0;
     std::uint64_t next_ms_ = 0, done_ms_ = kNeverMs, stays_until_ms_ = 0;
-    bool has_hung_up_ = false;
+    bool has_hung_up_ = false, is_repeated_ = false;
 };
 
 }  // namespace sedge::gateway::link

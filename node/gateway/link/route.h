@@ -29,6 +29,11 @@ inline std::uint64_t keep_alive_of(const LinkDefinition& link, const LinkTuning&
     return link.keep_alive_ms != 0 ? link.keep_alive_ms : tuning.keep_alive_ms * (link.memory.mesh_id.empty() ? 1 : 2);
 }
 
+// Whether a connection between the rounds would need a keep-alive.
+inline bool has_long_rounds(const LinkDefinition& link, const LinkTuning& tuning) {
+    return link.every_ms >= keep_alive_of(link, tuning);
+}
+
 struct LinkRoute {
     const LinkDefinition& link;
     const LinkTuning& tuning;
@@ -37,6 +42,8 @@ struct LinkRoute {
     const std::uint64_t& round;  // see Rounds
 
     bool is_pull() const { return source.side != Side::local; }
+    // Whether a topic of this priority ignores the rounds.
+    bool goes_at_once(std::uint32_t priority) const { return link.every_ms == 0 || priority > link.priority; }
     // Otherwise the pieces are cut without the other keys.
     bool does_source_filter() const { return !source.is_release_0_2 && source.side != Side::system; }
     // Of the partial cursors. Release 0.2 and other systems know only the cursor under the topic's own id.

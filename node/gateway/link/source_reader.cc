@@ -66,7 +66,7 @@ void SourceReader::poll(Moment& moment, const PartitionCopies& copies, std::uint
     for (const auto& copy : copies) {
         take_read_ahead(moment, *copy);
         ahead_bytes += copy->read_ahead().buffered_bytes();
-        const bool may_act = copy->may_act(moment) && !copy->is_gathering();
+        const bool may_act = copy->may_act(moment) && !is_gathering(copy->need());
         if (!copy->is_behind() || !may_act) queue_.on_idle(*copy);
         if (may_act && !copy->is_asking() && probes_ < kMaxProbes) ask_question(copy);
         if (copy->buffered_bytes() != 0) {
@@ -75,7 +75,7 @@ void SourceReader::poll(Moment& moment, const PartitionCopies& copies, std::uint
         } else if (!may_act || copy->is_asking()) {
             continue;
         } else if (copy->stage() == PartitionCopy::Stage::records) {
-            (copy->may_wait() ? idle : behind).push_back(copy);
+            (copy->need() == CopyNeed::long_poll ? idle : behind).push_back(copy);
         } else if (copy->stage() == PartitionCopy::Stage::probe && probes_ < kMaxProbes) {
             ++probes_;
             start({Kind::probe, 1, moment.now_ms(), moment.now_ms(), {copy}});

@@ -68,9 +68,13 @@ void TopicCopy::poll(Moment& moment, bool is_connected, const Periods& periods) 
     pair_->priority = link_priority(route_.link, pair_->source);
     barrier_.poll(*pair_, partitions_);
     if (!look_.is_pending() && (is_connected || !route_.is_pull()) && moment.has_reached(look_trouble_.due_ms())) {
-        const bool is_watched = is_connected && std::ranges::all_of(partitions_, [this](const auto& each) {
-                                    return each->is_gathering() ? route_.is_pull() : each->is_caught_up();
-                                });
+        // A push knows its lag also while it does not fetch.
+        const auto is_idle = [&](const auto& copy) {
+            if (route_.is_pull()) return is_gathering(copy->need()) || copy->is_caught_up();
+            return copy->is_caught_up() && copy->need() == CopyNeed::long_poll && copy->may_act(moment) &&
+                   copy->stage() == PartitionCopy::Stage::records;
+        };
+        const bool is_watched = is_connected && std::ranges::all_of(partitions_, is_idle);
         if (partitions_.size() < pair_->source_partitions || pair_->description_known < pair_->description_wanted ||
             look_trouble_.is_failing() || is_look_due(moment, is_watched, periods.source_ms))
             describe_source();
@@ -295,7 +299,9 @@ bool TopicCopy::is_caught_up() const {
 }
 
 bool TopicCopy::has_finished_round() const {
-    return std::ranges::all_of(partitions_, &PartitionCopy::has_finished_round) || waits_for_records();
+    if (route_.goes_at_once(pair_->priority)) return is_caught_up();
+    return std::ranges::all_of(partitions_, [](const auto& each) { return each->need() == CopyNeed::next_round; }) ||
+           waits_for_records();
 }
 
 LinkTopicStatus TopicCopy::status(std::uint64_t now_ms, std::uint64_t wall_ms) const {

@@ -32,6 +32,7 @@ struct TopicPair {
     std::uint64_t target_doubts = 0;  // each makes the idle copies read their cursors
     bool is_key_limited = false;      // the source lets the link read only some keys
     bool has_rival = false;           // see cursor_rivals.h
+    bool is_at_barrier = false;       // a moved key waits for the other partitions
 };
 
 }  // namespace sedge::gateway::link

@@ -134,7 +134,7 @@ TEST_CASE("An idle link is nearly silent, and notices a dead line", "[line_use]"
     const auto traffic = [&] { return rig.line.bytes(Line::up) + rig.line.bytes(Line::down); };
     const std::uint64_t before = traffic(), polls_before = rig.world.runner(rig.site).polls();
     rig.world.pass(300 * kSecondUs);
-    CHECK((traffic() - before) / 300 < (way == Way::push ? 20 : 70));
+    CHECK((traffic() - before) / 300 < 20);
     CHECK((rig.world.runner(rig.site).polls() - polls_before) / 300 < 5);
     CHECK(rig.line.dials() == 1);
 

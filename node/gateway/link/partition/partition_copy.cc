@@ -73,7 +73,7 @@ void PartitionCopy::lose_position() {
 // --- The receiver's cursor ---
 
 bool PartitionCopy::needs_audit(Moment& moment) const {
-    return stage_ == Stage::records && (!is_behind() || is_gathering()) && pieces_in_flight_ == 0 &&
+    return stage_ == Stage::records && (!is_behind() || is_gathering(need())) && pieces_in_flight_ == 0 &&
            (audited_doubts_ != pair_->target_doubts || moment.has_reached(audit_ms_));
 }
 
@@ -345,6 +345,18 @@ Offset PartitionCopy::fetch_offset() const {
     return batches_.empty() ? std::max(position_.next, dropped_.end) : batches_end_;
 }
 
+CopyNeed PartitionCopy::need() const {
+    if (reading_.is_failing()) return CopyNeed::retry;  // a long poll would not end the stall before it ends itself
+    if (!route_.goes_at_once(pair_->priority) && !pair_->is_at_barrier) {
+        if (goal_.round == route_.round && stage_ == Stage::records && batches_.empty() &&
+            position_.next >= std::min(goal_.end, end_) && dropped_.end <= position_.next && !writing_.is_failing())
+            return pieces_in_flight_ == 0 ? CopyNeed::next_round : CopyNeed::acknowledgements;
+        // A round waits for records only where a fetch in each round would cost more.
+        if (!route_.is_pull() || has_long_rounds(route_.link, route_.tuning)) return CopyNeed::fetch;
+    }
+    return is_behind() ? CopyNeed::fetch : CopyNeed::long_poll;
+}
+
 void PartitionCopy::on_fetched(std::uint64_t now_ms, const FetchedPart& part, Buffer batches) {
     is_asking_ = false;
     if (part.error != ErrorCode::ok) return on_source_error(now_ms, part);
@@ -355,7 +367,7 @@ void PartitionCopy::on_fetched(std::uint64_t now_ms, const FetchedPart& part, Bu
         return on_source_error(now_ms, {ErrorCode::unknown_topic, "the topic '" + pair_->source + "' was replaced"});
     }
     if (stage_ == Stage::records && goal_.round != route_.round) goal_ = {route_.round, part.stable_end};
-    has_caught_up_ = stage_ == Stage::records && goes_at_once() &&
+    has_caught_up_ = stage_ == Stage::records && route_.goes_at_once(pair_->priority) &&
                      (!is_behind() || (has_caught_up_ && now_ms < caught_up_ms_ + route_.tuning.patience_ms));
     if (!is_behind()) caught_up_ms_ = now_ms;
     start_ = part.start;

@@ -52,6 +52,10 @@ struct CopyProgress {
     bool is_settled = false;        // and nothing beyond it from this copy
 };
 
+// What a copy wants next. With the last two it has read its records of the link's present round.
+enum class CopyNeed : std::uint8_t { retry, fetch, long_poll, acknowledgements, next_round };
+inline bool is_gathering(CopyNeed need) { return need >= CopyNeed::acknowledgements; }
+
 class PartitionCopy {
   public:
     // What the copy waits for. Pieces may be in flight at any stage but the first.
@@ -95,23 +99,7 @@ class PartitionCopy {
     // The result of either. `batches` are unverified.
     void on_fetched(std::uint64_t now_ms, const FetchedPart& part, Buffer batches);
     bool is_behind() const { return position_.next < end_; }
-    // A long poll would not end the stall before it ends itself.
-    // Nor does a round wait for records, except where a fetch in each round would cost more.
-    bool may_wait() const {
-        const bool looks_once = !route_.is_pull() || route_.link.every_ms >= keep_alive_of(route_.link, route_.tuning);
-        return !is_behind() && !reading_.is_failing() && (goes_at_once() || !looks_once);
-    }
-    bool goes_at_once() const { return route_.link.every_ms == 0 || pair_->priority > route_.link.priority; }
-    // It has read its records of the link's present round.
-    bool is_gathering() const {
-        return !goes_at_once() && goal_.round == route_.round && stage_ == Stage::records && batches_.empty() &&
-               position_.next >= std::min(goal_.end, end_) && dropped_.end <= position_.next &&
-               !reading_.is_failing() && !writing_.is_failing();
-    }
-    // It needs no connection before the next round.
-    bool has_finished_round() const {
-        return is_gathering() ? pieces_in_flight_ == 0 : goes_at_once() && is_caught_up();
-    }
+    CopyNeed need() const;
     std::size_t buffered_bytes() const { return batches_.size(); }
     void drop_batches();
     // The records below are copied, or counted in lag_records().

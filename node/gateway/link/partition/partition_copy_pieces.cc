@@ -41,10 +41,14 @@ bool PartitionCopy::owes_step(Moment& moment) const {
     const OriginCursor& head = track_.head();
     if (head.covers({position_.next, position_.last_epoch})) return false;
     if (must_step_ && position_.next >= floor_) return true;
-    if (is_behind() && !is_gathering()) return false;
+    if (is_behind() && !is_gathering(need())) return false;
     // A new cursor tells the receiver that this mesh may have lost writes, so it repeats its winners (winners.h).
     const auto settles = [](const MeshEnd& end) { return !end.is_release_0_2 && end.side != Side::system; };
     if (pair_->is_source_compacted && !track_.id() && settles(route_.source) && settles(route_.receiver)) return true;
+    // The link is about to hang up, and then forgets its position in Kafka.
+    if (is_gathering(need()) && has_long_rounds(route_.link, route_.tuning) &&
+        skipped_ >= (route_.source.side == Side::system ? 1 : kMinSkippedForStep))
+        return true;
     return missed_ > head.missed ||
            (skipped_ >= kMinSkippedForStep && moment.has_reached(skipped_since_ms_ + route_.tuning.advance_ms));
 }

@@ -1,0 +1,78 @@
+"""Links in rounds, and what they report of the line."""
+
+import pytest
+
+from harness import Sedge, wait_until
+from link_support import (
+    LINK_USER,
+    add_link_user,
+    create_link,
+    expect,
+    numbered,
+    values_of,
+    wait_caught_up,
+    wait_for_link,
+    wait_stalled,
+    wait_stored,
+    write,
+)
+
+
+@pytest.mark.parametrize("way", ["--push", "--pull"])
+def test_records_wait_for_the_round_unless_their_topic_is_raised(new_node, way):
+    site, hub = new_node("site").start(), new_node("hub").start()
+    source, receiver = (site, hub) if way == "--push" else (hub, site)
+    readings, alarms = write(source, "readings", [b"first"]), write(source, "alarms", [b"first"])
+    create_link(site, "up", hub, way, "readings", way, "alarms", "--every", "1h", "--priority", "alarms=9")
+    first = wait_for_link(site, "up", lambda link: link.get("next_round_in_ms"), "the first round is over")
+    readings += write(source, "readings", numbered(0, 100))
+    expect(receiver, "alarms", alarms + write(source, "alarms", [b"fire"]))
+    assert values_of(receiver, "readings") == [b"first"]
+
+    Sedge(site).run("link", "resume", "up")
+    expect(receiver, "readings", readings)
+    link = wait_for_link(site, "up", lambda link: link["copied_records"] == 103, "all is reported")
+    assert link["wire_bytes"] - first["wire_bytes"] > link["copied_bytes"] - first["copied_bytes"]
+    assert link["monthly_wire_bytes"] == pytest.approx(link["wire_bytes"] * 24 * 30, abs=1)
+
+
+@pytest.mark.parametrize("way", ["--push", "--pull"])
+def test_one_round_copies_the_moved_keys_of_a_grown_topic(new_node, way):
+    site, hub = new_node("site").start(), new_node("hub").start()
+    source, receiver = (site, hub) if way == "--push" else (hub, site)
+    Sedge(source).run("topic", "create", "t")
+    for partitions in (2, 3):
+        Sedge(source).run("produce", "t", "-K", "=", stdin=b"".join(b"k%d=v\n" % key for key in range(9)))
+        Sedge(source).run("topic", "alter", "t", f"partitions={partitions}")
+    create_link(site, "up", hub, way, "t", "--every", "1h")
+    wait_stored(receiver, "t", 18)
+
+
+def test_one_round_settles_a_key_that_both_sides_have_written(new_node):
+    sides = [new_node(name).start() for name in ("site", "hub")]
+    for side in sides:
+        Sedge(side).run("topic", "create", "t", "-c", "cleanup=compact")
+        Sedge(side).run("produce", "t", "-K", "=", stdin=f"k={side.address}\n".encode())
+    create_link(sides[0], "up", sides[1], "--push", "t", "--pull", "t", "--every", "1h")
+    for side in sides:
+        wait_until(lambda side=side: len(values_of(side, "t")) > 1, "the other side's value")
+    wait_until(lambda: len({values_of(side, "t")[-1] for side in sides}) == 1, "the sides agree")
+
+
+def test_a_rejected_push_counts_its_lag(new_node, keys):
+    site, hub = new_node("site").start(), new_node("hub", keys=keys).start()
+    add_link_user(hub)
+    write(site, "t", [b"first"])
+    create_link(site, "up", hub, "--push", "t")
+    wait_caught_up(site, "up")
+    Sedge(hub).run("acl", "remove", LINK_USER, "manage", "--topic", "*")
+    wait_stalled(site, "up", "not_authorized")
+    write(site, "t", numbered(0, 3))
+    wait_for_link(site, "up", lambda link: link["lag_records"] == 3, "it knows its lag")
+
+
+@pytest.mark.parametrize("every", ["10ms", "2d", "soon"])
+def test_a_bad_round_is_named(node, every):
+    done = Sedge(node).run("link", "create", "up", "--remote", node.address, "--push", "t", "--every", every, ok=False)
+    assert done.returncode != 0
+    assert b"every" in done.stderr
