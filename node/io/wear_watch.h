@@ -36,8 +36,8 @@ class WearWatch {
                  "lone records make the node write " + std::to_string(factor_) + " times what it stores, or " +
                      std::to_string(daily_bytes_ >> 20U) +
                      " MB a day, which wears out an SD card. To let them share their syncs, run `sedge topic alter "
-                     "TOPIC linger=2s`; "
-                     "for records that a link brings, give that link --every"}};
+                     "TOPIC linger=2s`, or give --every to the link that brings them. Transactions, MQTT's QoS 2 and "
+                     "each connection of a device need syncs of their own"}};
     }
 
   private:

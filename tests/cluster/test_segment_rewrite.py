@@ -59,6 +59,25 @@ def test_power_loss_at_each_sync_of_a_rewrite(powerfs, new_node, mode):
     check_rewritten(node, values)
 
 
+@pytest.mark.parametrize("mode", ["drop", "tear", "reorder"])
+def test_lone_records_are_joined_whenever_the_power_fails(powerfs, new_node, mode):
+    node, values = new_node(data=powerfs.mountpoint / "data", options=OPTIONS).start(), []
+    produce_more(node, values)
+    for count in range(1, 6):
+        with Client(node) as client:
+            for _ in range(150):
+                values.append(b"%d" % len(values))
+                client.produce("t", values[-1])
+        node.kill()
+        powerfs.kill_at("sync", count, node.spawn().pid, "rewrite.tmp")
+        wait_until(lambda: not node.running() or is_rewritten(node), "the rewrite or its end")
+        node.kill()
+        powerfs.cut(mode, count)
+        check_served(node.start(), values)
+    check_rewritten(node, values)
+    assert sum(each.stat().st_size for each in node.data.glob("journal/*.seg")) < len(values) * 4096
+
+
 def test_failed_sync_of_the_new_file_is_retried(powerfs, new_node):
     node, values = new_node(data=powerfs.mountpoint / "data", options=OPTIONS).start(), []
     produce_more(node, values)
