@@ -31,6 +31,7 @@ sedge_compat_test(moving_old_topics cluster)
 sedge_compat_test(retained cluster)
 sedge_compat_test(ship_state cluster)
 sedge_compat_test(stored_entries cluster)
+sedge_compat_test(quiet_settings cluster)
 sedge_compat_test(vectors compat)
 sedge_compat_test(version_1_readers cluster test_version_1_readers.py -k "not released_command")
 

@@ -15,6 +15,7 @@ import fleet
 import gateways
 import histories
 import interface
+import quiet_settings
 import retained
 import stored_entries
 import streams
@@ -238,10 +239,10 @@ def write_filtered_links_sample(sample):
         pack(sample, nodes.folder, [node, far], {})
 
 
-def write_entries_sample(sample):
+def write_node_sample(sample, write):
     with scratch_nodes() as nodes:
         node = writing_node(nodes, "n1").start()
-        stored_entries.write(node)
+        write(node)
         pack(sample, nodes.folder, [node], {})
 
 
@@ -269,7 +270,8 @@ def main(folder):
     if folder.name not in ("v1", "v2", "v3"):
         writers[retained.SAMPLE_NAME] = write_retained_sample
         writers[filtered_links.SAMPLE_NAME] = write_filtered_links_sample
-        writers[stored_entries.SAMPLE_NAME] = write_entries_sample
+        writers[stored_entries.SAMPLE_NAME] = lambda path: write_node_sample(path, stored_entries.write)
+        writers[quiet_settings.SAMPLE_NAME] = lambda path: write_node_sample(path, quiet_settings.write)
     for name, write in writers.items():
         existed = (folder / name).exists()
         if not existed:
