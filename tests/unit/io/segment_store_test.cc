@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 
+#include <algorithm>
 #include <catch2/catch.hpp>
 
 #include "node/io/os/file.h"
@@ -36,4 +37,12 @@ TEST_CASE("a small file is replaced again and again in room that is there alread
         CHECK(text_of(directory.path() + "/list") == text);
         CHECK(File::open(reserve, O_RDONLY).is_open());
     }
+}
+
+TEST_CASE("the short file of a sparse segment is kept for reuse", "[segment_store]") {
+    const test::TemporaryDirectory directory;
+    SegmentStore store(directory.path(), 256u << 20, 2, [] {});
+    REQUIRE(File::open(directory.path() + "/1.seg", O_RDWR | O_CREAT).write_at(14u << 20, as_bytes("x")) == 0);
+    store.retire("1.seg", false);
+    CHECK(std::ranges::any_of(names_in(directory.path()), [](const std::string& name) { return name.ends_with(".blank"); }));
 }

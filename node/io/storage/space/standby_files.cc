@@ -25,6 +25,8 @@ constexpr std::string_view kBlankSuffix = ".blank";  // its blocks are only rese
 constexpr std::uint64_t kUpkeepBytes = 1U << 20;
 // A smaller file is of no use as a segment.
 constexpr std::uint64_t kLeastSegmentFileBytes = segment_file_bytes(256U << 10);
+// A segment that has ended because it was sparse has more, see SegmentBudget::is_sparse().
+constexpr std::uint64_t kSparseFileBytes = 12U << 20;
 // Files grow by multiples of this, which leaves the file system blocks for their metadata.
 constexpr std::uint64_t kGrowthStepBytes = 64U << 10;
 
@@ -190,9 +192,10 @@ void StandbyFiles::drop_extra_spares(bool has_next) {
     const std::lock_guard lock(spares_mutex_);
     std::vector<std::string> kept;
     for (auto name = spares_.rbegin(); name != spares_.rend(); ++name) {
-        // Lone records fill only a third of a file, and will need just those blocks again.
+        // Lone records fill only the start of a file, and will need just those blocks again.
         const std::uint64_t bytes = size_of(*name);
-        const bool is_worth_it = bytes >= file_bytes_ / 4 && (!space_.has_budget() || bytes <= file_bytes_);
+        const bool is_worth_it =
+            bytes >= std::min(file_bytes_ / 4, kSparseFileBytes) && (!space_.has_budget() || bytes <= file_bytes_);
         if (is_worth_it && kept.size() + (has_next ? 1 : 0) < max_spares_)
             kept.insert(kept.begin(), *name);
         else
