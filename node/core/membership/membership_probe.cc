@@ -9,7 +9,7 @@ namespace {
 
 // A timer that fires later than this shows that the node itself was paused or overloaded.
 constexpr std::uint64_t kOwnStallMs = 50;
-constexpr std::uint64_t kLatePingMs = 20;
+constexpr std::uint64_t kLatePingMs = 20, kCalmAfterMs = 5'000;
 // The others still measure the link, and show whether this node is heard.
 constexpr std::uint32_t kMaxSparedProbes = 7;
 
@@ -60,7 +60,9 @@ void Membership::await_next_ping(std::uint64_t now_ms, NodeId from) {
 
 bool Membership::spare_probe(NodeId target) {
     Entry& entry = members_.at(target);
-    const bool is_calm = health_.stretch(1) == 1 && rumours_.size() == 0 && entry.member.state == MemberState::alive;
+    const auto is_unchanged = [this](const auto& each) { return last_event_ms_ >= each.second.since_ms + kCalmAfterMs; };
+    const bool is_calm = health_.stretch(1) == 1 && rumours_.size() == 0 && entry.member.state == MemberState::alive &&
+                         std::all_of(members_.begin(), members_.end(), is_unchanged);
     const bool spares = is_calm && entry.ping_due_ms != UINT64_MAX && entry.spared_probes < kMaxSparedProbes;
     entry.spared_probes = spares ? entry.spared_probes + 1 : 0;
     return spares;

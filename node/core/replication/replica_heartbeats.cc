@@ -68,6 +68,12 @@ void ReplicaHeartbeats::send_for(Now now, Partition& partition, NodeId node, Fol
     LeaderReplicas& replicas = partition.role->leader().replicas;
     if (replicas.chosen().in_sync({node, progress.log()}))
         add_in_sync_replica(summary.in_sync, partition, progress.log());
+    // While records flow, every other heartbeat is enough: that which goes with the digests.
+    const bool has_just_reported =
+        progress.is_replicating() && now.monotonic_ms < progress.heard_ms() + mesh_limits::kHeartbeatMs / 2;
+    if (sends_digests_ && has_just_reported && !mismatched_.contains(node) &&
+        cluster_.feature_level() >= kFeatureLevel4)
+        return;
     if (is_quiet(now, partition, node, progress)) {
         summary.has_quiet_partition = true;
         // The time limits for retransmission and for lag must start at the next record, not at the last report.

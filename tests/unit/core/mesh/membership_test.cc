@@ -161,6 +161,16 @@ TEST_CASE("three nodes: a silent death is known to the others in time for a new 
     }
 }
 
+TEST_CASE("a calm mesh detects the failure of the node that it has stopped probing", "[membership]") {
+    for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+        INFO("seed " << seed);
+        GossipWorld world(seed, 3, 0);
+        world.run_until(10'000 + 70 * seed, [] { return false; });
+        world.kill(1);
+        CHECK(world.run_until(1'300, [&] { return world.all_see(1, MemberState::dead); }));
+    }
+}
+
 TEST_CASE("a node that was cut off soon helps to detect a failure as fast as before", "[membership]") {
     for (std::uint64_t seed = 1; seed <= 50; ++seed) {
         INFO("seed " << seed);
