@@ -21,6 +21,7 @@ TEST_CASE("gathered messages of QoS 0 precede the will when their device moves t
     LingerWorld world(GENERATE(range(1U, 5U)), 3);
     ScriptedClient panel(world, clean_connect("panel")), first(world, with_will(clean_connect("d"), "t"), 1);
     panel.subscribe({"t", kQos1});
+    if (GENERATE(false, true)) first.publish("other", "the node learns the leader's term");
     world.begin_round();
     first.socket->send(mq::Publish{"t", as_bytes("old")});
     world.pass(100);
@@ -37,6 +38,17 @@ TEST_CASE("the acknowledgement of an alarm does not wait behind a gathered readi
     device.socket->send(mq::Publish{"t", as_bytes("reading")});
     device.publish("alarm/fire", "now");
     CHECK(world.time.clock.now_ms() < began_ms + 500);
+}
+
+TEST_CASE("a message does not linger until it has expired", "[linger]") {
+    LingerWorld world(1, 1);
+    ScriptedClient panel(world, clean_connect("panel")), device(world, clean_connect("d"));
+    panel.subscribe({"t", kQos1});
+    world.begin_round();
+    mq::Properties properties;
+    properties.message_expiry_s = 1;
+    device.publish("t", "brief", kQos1, false, properties);
+    CHECK(panel.take(1) == Texts{"brief"});
 }
 
 TEST_CASE("the progress of a share adds no write of its member's session", "[linger]") {

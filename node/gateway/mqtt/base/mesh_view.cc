@@ -115,6 +115,9 @@ ListOffsetsRequest MappedTopic::end_request(std::uint32_t partition, Isolation i
 }
 
 void MappedTopic::on_metadata(const TopicInfo& info, std::uint32_t storing_nodes) {
+    std::uint64_t leaders = 0;
+    for (const PartitionInfo& each : info.partitions) leaders += each.leader ? each.epoch.value + 1 : 0;
+    if (std::exchange(leaders_, leaders) != leaders) ++leader_changes_;
     if (seen_id_tag_ != tag_of(info.id)) ++context_.topic_changes;
     seen_id_tag_ = tag_of(info.id);
     if (step_ == Step::none && (tag_of(info.id) != id_tag_ || info.partitions.size() != partitions_)) {

@@ -84,6 +84,8 @@ class MappedTopic {
     std::size_t max_batch_bytes() const { return max_batch_bytes_; }
     bool stamps_writer() const { return stamps_writer_; }
     SyncPolicy sync_policy() const { return sync_policy_; }
+    // Rises when a partition is seen to have another leader or epoch.
+    std::uint64_t leader_changes() const { return leader_changes_; }
     bool is_replicated() const { return most_replicas_ > 1; }
     // The highest offset that the list's entries for this topic stand for; 0 if it has none.
     std::uint64_t end_in(const std::vector<TopicOffsets>& list, std::uint32_t partition) const;
@@ -135,6 +137,7 @@ class MappedTopic {
     std::uint64_t tag_ = 0, id_tag_ = 0;
     TopicAncestors ancestors_;
     SyncPolicy sync_policy_;
+    std::uint64_t leaders_ = 0, leader_changes_ = 0;
     std::uint32_t partitions_ = 0, first_partitions_ = 0, written_partitions_ = 0;
     std::size_t max_batch_bytes_ = limits::kDefaultBatchBytes;
     std::uint64_t created_tag_ = 0;

@@ -9,6 +9,7 @@
 namespace sedge::gateway::mqtt {
 namespace {
 
+constexpr std::uint32_t kLeastLingeringExpiryS = 10;
 constexpr std::size_t kSmallPublishBytes = 4U << 10;
 constexpr std::size_t kNumberHeaderBytes = 48, kMaxUsedQueues = 64;
 
@@ -126,6 +127,9 @@ Handling PublishIntake::store(const Publish& publish, MappedTopic& topic, const 
     } else if (const Handling handling = enqueue(publish, topic, record, pending); !pending.stored.batch) {
         return handling;
     }
+    if (topic.sync_policy().linger_ms != 0 &&
+        publish.properties.message_expiry_s.value_or(kLeastLingeringExpiryS) < kLeastLingeringExpiryS)
+        services.context.linger.hurry();
     is_staging_ = pending.is_staged;
     ++services.context.counters.received_messages;
     add_pending(std::move(pending));

@@ -32,13 +32,15 @@ void LogTail::poll() {
     poll_sync(sync_);
     poll_sync(stable_sync_);
     if (check_ && !has_same_history()) return;
+    if (sync_.finished < sync_.wanted || stable_sync_.finished < stable_sync_.wanted)
+        paced_from_ms_ = context_.now_ms() + 2 * pace_ms_;
     // A forwarded fetch may be lost, and its time-out is long. The second one may take its time, as on a slow line.
     const bool seems_lost = fetch_call_.is_pending() && context_.is_due(lost_at_ms_);
     if (seems_lost || (wait_ms_ > kTailWaitMs && !context_.is_alone)) fetch_call_.cancel();
     if (fetch_call_.is_pending() || !context_.is_due(fetch_retry_.due_ms())) return;
     const bool is_at_end = first_touch_ms_ && position_ == confirmed_position_;
-    const bool is_awaited = sync_.finished < sync_.wanted || stable_sync_.finished < stable_sync_.wanted;
-    if (is_at_end && !is_awaited && !context_.is_alone && !context_.is_due(next_fetch_ms_)) return;
+    if (is_at_end && context_.now_ms() >= paced_from_ms_ && !context_.is_alone && !context_.is_due(next_fetch_ms_))
+        return;
     next_fetch_ms_ = context_.now_ms() + pace_ms_;
     wait_ms_ = is_at_end ? context_.next_wait_ms(kTailWaitMs, wait_ms_) : 0;
     lost_at_ms_ = seems_lost ? kNeverMs : context_.now_ms() + out_of_touch_ms();

@@ -18,7 +18,7 @@ class LogTail {
     using SyncTicket = std::uint64_t;
 
     // It reads once the topic exists, and does not create it. In a mesh it leaves `pace_ms` between two fetches at the
-    // log's end, unless a sync waits.
+    // log's end, except during a sync and shortly after it.
     LogTail(EngineContext& context, MappedTopic& topic, OnRecord on_record, std::uint64_t pace_ms = 0);
 
     // The position when the tail last stood at the log's stable end. Compaction may have replaced a record by a later
@@ -64,7 +64,7 @@ class LogTail {
     MappedTopic& topic_;
     const OnRecord on_record_;
     const std::uint64_t pace_ms_;
-    std::uint64_t next_fetch_ms_ = 0;
+    std::uint64_t next_fetch_ms_ = 0, paced_from_ms_ = 0;
     RequestChannel::Call fetch_call_;
     Retry fetch_retry_;
     std::uint64_t position_ = 0;

@@ -68,8 +68,12 @@ PartitionQueue::Entry& PartitionQueue::entry_with_room(const RecordView& record,
     const bool has_room = last != nullptr && last->batch.is_open() && last->first_sent_ms == kNeverMs &&
                           last->batch.size_bytes() + bytes <= limit;
     if (last != nullptr && last->is_lingering && (!has_room || !lingers)) context_.linger.hurry();
+    // A leader with a new term refuses the first batch. By the round's end, its client could have moved on.
+    if (lingers && !context_.is_alone && known_leaders_ != topic_.leader_changes()) context_.linger.hurry();
+    // Gathered copies are much alike. In a mesh their compressed size would show on the wire, see Packing::headers.
+    const Codec codec = lingers && !holds_messages() && context_.is_alone ? Codec::lz4 : Codec::none;
     if (!has_room || (lingers && !last->is_lingering))
-        batches_.push_back({.batch = QueuedBatch(context_.now_ms()), .is_lingering = lingers});
+        batches_.push_back({.batch = QueuedBatch(context_.now_ms(), codec), .is_lingering = lingers});
     Entry& entry = batches_.back();
     entry.may_linger = entry.may_linger && lingers;
     entry.skips_sync = entry.skips_sync && policy.skips_sync;
@@ -320,6 +324,7 @@ void PartitionQueue::on_outcome(const WriteOutcome& outcome) {
     if (status.ok())
         round_trip_ms_ =
             (3 * round_trip_ms_ + std::min(context_.now_ms() - entry.first_sent_ms, kLongestRoundTripMs)) / 4;
+    if (status.ok()) known_leaders_ = topic_.leader_changes();
     if (status.ok() && entry.mark != 0) stored_mark_ = entry.mark;
     if (outcome.records != 0) entry.mark = 0;
     entry.fit_version = 0;

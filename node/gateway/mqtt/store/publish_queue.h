@@ -103,6 +103,7 @@ class PartitionQueue {
     MappedTopic& topic_;
     PartitionWriter writer_;
     FenceFollower fence_;
+    std::optional<std::uint64_t> known_leaders_;  // MappedTopic::leader_changes() at the last stored batch
     const OnStranded& on_stranded_;
     std::list<Entry> batches_;
     std::size_t queued_bytes_ = 0;

@@ -59,7 +59,7 @@ class QueuedBatch {
     // and leaves the run to the visitor.
     using Visitor = std::function<bool(RecordView& record, RecordRun& run)>;
 
-    explicit QueuedBatch(std::uint64_t now_ms) : begun_ms_(now_ms) {}
+    explicit QueuedBatch(std::uint64_t now_ms, Codec codec = Codec::none) : begun_ms_(now_ms), builder_(codec) {}
 
     bool is_open() const { return holder_ == nullptr; }
     bool empty() const { return runs_.empty(); }
