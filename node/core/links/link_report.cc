@@ -36,6 +36,9 @@ void add_link_problems(Now now, const LinkDirectory& directory, const LinkStatus
                      (remote_kind_of(link) == RemoteKind::sedge
                           ? ""
                           : "; or the far side has lost its session or records, or sent what this mesh cannot store") +
+                     (link.every_ms == 0 || link.pull.empty() ? ""
+                                                              : "; a pulled topic that is deleted between two rounds "
+                                                                "counts as one record, since its end is unknown") +
                      see});
         }
         if (!status.divergence.empty()) all.push_back({HealthKind("link_diverged"), link.name, status.divergence});

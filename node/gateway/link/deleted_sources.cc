@@ -180,9 +180,7 @@ void DeletedSources::add_to(LinkStatus& status, std::uint64_t now_ms, std::uint6
     for (const auto& [id, deleted] : deleted_) {
         const std::uint64_t records = unsent_records(deleted, now_ms);
         if (records == 0) continue;
-        if (std::ranges::any_of(deleted.logs, &Log::is_in_doubt) ||
-            (route_.is_pull() && records == 1 && route_.link.every_ms != 0))
-            status.doubted_records += records;
+        if (std::ranges::any_of(deleted.logs, &Log::is_in_doubt)) status.doubted_records += records;
         const auto is_it = [this, &name = deleted.name](const LinkTopicStatus& each) {
             return each.topic == name && each.is_pull == route_.is_pull();
         };

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "node/gateway/link/route.h"
+#include "schema/topics/topic_pattern.h"
 
 namespace sedge::gateway::link {
 
@@ -35,7 +36,8 @@ class Rounds {
     }
     // A broker sends only while it has a connection.
     bool may_hang_up() const {
-        return has_long_rounds(link_, tuning_) && (remote_kind_of(link_) != RemoteKind::mqtt || link_.pull.empty());
+        return has_long_rounds(link_, tuning_) && !may_pull_raised_topic() &&
+               (remote_kind_of(link_) != RemoteKind::mqtt || link_.pull.empty());
     }
     // `is_done` must hold for a moment, since a response may lead to further work. `settles_keys`: the sides write
     // their winners only after the round's records, so the round is repeated once.
@@ -50,6 +52,16 @@ class Rounds {
     }
 
   private:
+    // The topic need not exist yet.
+    bool may_pull_raised_topic() const {
+        return std::ranges::any_of(link_.topic_priorities, [this](const TopicPriority& each) {
+            const auto overlaps = [&](const std::string& pulled) {
+                return subscription_matches(pulled, each.pattern) || subscription_matches(each.pattern, pulled);
+            };
+            return each.priority > link_.priority && std::ranges::any_of(link_.pull, overlaps);
+        });
+    }
+
     const LinkDefinition& link_;
     const LinkTuning& tuning_;
     std::uint64_t number_ = 0;

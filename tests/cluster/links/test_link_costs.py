@@ -59,6 +59,34 @@ def test_one_round_settles_a_key_that_both_sides_have_written(new_node):
     wait_until(lambda: len({values_of(side, "t")[-1] for side in sides}) == 1, "the sides agree")
 
 
+def test_a_topic_that_is_made_and_purged_between_rounds_has_a_gap(new_node):
+    site, hub = new_node("site").start(), new_node("hub").start()
+    write(hub, "old", [b"first"])
+    create_link(site, "up", hub, "--pull", "*", "--every", "1h")
+    wait_caught_up(site, "up")
+    Sedge(site).run("link", "pause", "up")
+    wait_for_link(site, "up", lambda link: link["state"] == "paused", "it has hung up")
+    write(hub, "new", numbered(0, 2))
+    Sedge(hub).run("topic", "purge", "new")
+    write(hub, "new", [b"kept"])
+    Sedge(site).run("link", "resume", "up")
+    wait_for_link(site, "up", lambda link: link["gaps"]["records"] == 2, "it reports the gap")
+
+
+@pytest.mark.parametrize("way", ["--push", "--pull"])
+def test_a_resumed_link_passes_an_oversized_record_that_was_purged(new_node, way):
+    site, hub = new_node("site").start(), new_node("hub").start()
+    source, receiver = (site, hub) if way == "--push" else (hub, site)
+    Sedge(receiver).run("topic", "create", "t", "-c", "max_batch_bytes=1KB")
+    write(source, "t", numbered(0, 1, 9_000))
+    create_link(site, "up", hub, way, "t")
+    wait_stalled(site, "up", "record_too_large")
+    Sedge(source).run("topic", "purge", "t")
+    write(source, "t", [b"small"])
+    Sedge(site).run("link", "resume", "up")
+    wait_until(lambda: values_of(receiver, "t") == [b"small"], "the next record")
+
+
 def test_a_rejected_push_counts_its_lag(new_node, keys):
     site, hub = new_node("site").start(), new_node("hub", keys=keys).start()
     add_link_user(hub)

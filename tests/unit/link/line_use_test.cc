@@ -140,7 +140,7 @@ TEST_CASE("An idle link is nearly silent, and notices a dead line", "[line_use]"
 
     rig.line.go_down(0);
     rig.write("t", 1, 10);
-    CHECK(rig.seconds_until("t", 2) < 50);
+    CHECK(rig.seconds_until("t", 2) < (way == Way::push ? 50 : 60 + 15));  // a keep-alive, and its silence
 }
 
 }  // namespace sedge::sim

@@ -80,6 +80,7 @@ TEST_CASE("A stall of an idle pull ends with its cause", "[link_status]") {
             response->partitions.front() = {ErrorCode::not_leader, "no leader"};
         return response != nullptr;
     });
+    rig.write("t", 1, 10);  // ends the long poll
     CHECK(await_stall(rig).reason == "not_leader");
     rig.line.on_response = nullptr;
     rig.world.pass(16 * kSecondUs);

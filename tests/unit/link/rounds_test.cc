@@ -78,4 +78,16 @@ TEST_CASE("A stalled link does not hang up, so its stall ends with the cause", "
     CHECK(!rig.status().stall);
 }
 
+TEST_CASE("A raised topic that is made between the rounds is pulled at once", "[rounds]") {
+    LinkRig rig(Way::pull);
+    LinkDefinition link = rig.link_of({"*"});
+    link.every_ms = 3'600'000;
+    link.topic_priorities = {{"alarms", 9}};
+    rig.create(link);
+    rig.world.pass(30 * kSecondUs);
+    rig.create_topic(rig.source, "alarms");
+    rig.write("alarms", 1, 10);
+    CHECK(rig.seconds_until("alarms", 1) < 5);
+}
+
 }  // namespace sedge::sim

@@ -30,11 +30,16 @@ PartitionCopy::PartitionCopy(const LinkRoute& route, std::shared_ptr<TopicPair> 
       position_{source.start},
       leader_epoch_(source.epoch),
       beginning_(route, source_tag(pair_->source_id, index_), source) {
+    // It was made between two rounds, so all its records were due.
+    if (route.link.every_ms != 0 && index_.value >= pair_->older_partitions && pair_->source_ancestors.empty())
+        beginning_.reset_first(Offset{});
     on_described(0, source);
 }
 
 bool PartitionCopy::may_act(Moment& moment) const {
-    if (pair_->max_batch_bytes == too_large_for_bytes_ && !moment.has_reached(too_large_until_ms_)) return false;
+    if (pair_->max_batch_bytes == too_large_for_bytes_ && reading_.due_ms() != 0 &&
+        !moment.has_reached(too_large_until_ms_))
+        return false;
     return index_.value < pair_->target_partitions && !pair_->has_rival && !pair_->growth.held_in(index_) &&
            moment.has_reached(std::max(reading_.due_ms(), writing_.due_ms()));
 }
@@ -295,6 +300,7 @@ void PartitionCopy::on_described(std::uint64_t now_ms, const PartitionInfo& sour
     // A node whose leader is silent reports its own offsets, which may be old or 0.
     if (was_located_ && source.start > std::max({start_, batches_.empty() ? position_.next : batches_end_, gap_floor_}))
         gap_ms_ = now_ms;
+    if (source.start > position_.next) too_large_until_ms_ = 0;
     start_ = std::max(start_, source.start);
     end_ = std::max(end_, source.stable_end.value_or(source.high_watermark));
     if (source.end > source.start)
@@ -366,7 +372,8 @@ void PartitionCopy::on_fetched(std::uint64_t now_ms, const FetchedPart& part, Bu
         if (search_) lose_position();
         return on_source_error(now_ms, {ErrorCode::unknown_topic, "the topic '" + pair_->source + "' was replaced"});
     }
-    if (stage_ == Stage::records && goal_.round != route_.round) goal_ = {route_.round, part.stable_end};
+    if (stage_ == Stage::records && goal_.round != route_.round)
+        goal_ = {route_.round, std::max(part.end, part.stable_end)};
     has_caught_up_ = stage_ == Stage::records && route_.goes_at_once(pair_->priority) &&
                      (!is_behind() || (has_caught_up_ && now_ms < caught_up_ms_ + route_.tuning.patience_ms));
     if (!is_behind()) caught_up_ms_ = now_ms;

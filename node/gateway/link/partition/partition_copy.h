@@ -164,7 +164,8 @@ class PartitionCopy {
     TargetEpochs target_epochs_{route_, pair_->target, index_};
     std::uint32_t pieces_in_flight_ = 0;
     std::uint64_t audit_ms_ = 0, audited_doubts_ = 0;
-    // A record that is too large is not fetched again before then, unless the target's limit rises.
+    // A record that is too large is not fetched again before then, unless the target's limit rises or the link is
+    // resumed.
     std::uint64_t too_large_until_ms_ = 0;
     std::uint64_t too_large_for_bytes_ = 0;
     Offset refused_;                   // the receiver has refused the record there, so a piece ends before it
