@@ -68,7 +68,7 @@ void add_topic_commands(CLI::App& app, Context& context) {
         ->transform(whole_number())->check(CLI::Range(1u, limits::kMaxReplicas));
     create->add_option("-c,--config", arguments->config,
                        "A setting; may be repeated: min_insync=2, retention=7d, retention_bytes=1GB, cleanup=delete, durability=fsync|os, "
-                       "max_batch_bytes=1MB, partitions_fixed=true, stamp_writer=true. Kafka's names, such as retention.ms, work too")
+                       "linger=2s, max_batch_bytes=1MB, partitions_fixed=true, stamp_writer=true. Kafka's names, such as retention.ms, work too")
         ->allow_extra_args(false)->type_name("KEY=VALUE");
     create->add_flag("--if-not-exists", arguments->if_not_exists, "Succeed if the topic exists already, and leave it unchanged");
     run(create, context, arguments, topic_create);

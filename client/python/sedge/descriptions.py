@@ -207,6 +207,9 @@ class Link:
     proxy: str | None = None
     """As "host:port"."""
     proxy_user: str | None = None
+    keep_alive: float | None = None
+    every: float | None = None
+    """Both in seconds, if the link was given them."""
 
 
 @dataclass(frozen=True)

@@ -219,6 +219,8 @@ def _decode_link(fields: Fields) -> Link:
         dead_letter=remote.optional("dead_letter", str),
         proxy=remote.optional("proxy", str),
         proxy_user=remote.optional("proxy_user", str),
+        keep_alive=fields.get("keep_alive_ms", int, 0) / 1000 or None,
+        every=fields.get("every_ms", int, 0) / 1000 or None,
     )
 
 
