@@ -60,6 +60,7 @@ struct Broker::Parts {
         applier.add_listener(key_indexes);
         applier.add_listener(key_settler);
         applier.add_listener(client_facts);
+        applier.add_listener(produce);
         applier.add_listener(move_reporter);
         applier.add_listener(links.deletions());
         retention.connect(links.holds());

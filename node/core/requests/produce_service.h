@@ -23,10 +23,11 @@
 #include "node/core/requests/lingering_produces.h"
 #include "node/core/requests/request_router.h"
 #include "node/core/requests/write_fences.h"
+#include "node/core/topics/topic_listener.h"
 
 namespace sedge::node {
 
-class ProduceService final : public Part {
+class ProduceService final : public Part, public TopicListener {
   public:
     struct Counters {
         std::uint64_t requests = 0, duplicates = 0;
@@ -52,6 +53,8 @@ class ProduceService final : public Part {
     // True once for each round of `linger`. Ask at the end of each loop iteration.
     bool take_round_end(Now now);
     void store_lingering(Now now);
+    void before_topic_altered(Now now) override { store_lingering(now); }
+    void on_topic_deleted(Topic& /*topic*/) override {}
     std::uint64_t next_tick_ms() const override { return writes_.linger().due_ms(); }
 
     const Counters& counters() const { return counters_; }

@@ -159,6 +159,7 @@ bool TopicApplier::alter(Now now, Topic& topic, const TopicDescription& descript
     topic.is_agreed = true;
     if (topic.description == description) return true;
     if (description.partitions < topic.description.partitions) return true;  // a stale update
+    for (TopicListener* listener : listeners_) listener->before_topic_altered(now);
     SharedBytes payload = topic_entry_payload(description);
     const std::uint64_t log_bytes = log_entry_bytes(&topic.description, description);
     if (!writes_.ensure_capacity(now, SegmentBudget::entry_bytes(payload.size()) + log_bytes, RoomFor::deletion).ok())

@@ -11,6 +11,8 @@ class TopicListener {
     virtual ~TopicListener() = default;
     // The topic is in the catalogue, but its partitions have no roles yet.
     virtual void on_topic_created(Now /*now*/, Topic& /*topic*/) {}
+    // The last moment for writes under the old description.
+    virtual void before_topic_altered(Now /*now*/) {}
     // The topic gets the description `next` right after this call.
     virtual void on_topic_altered(Now /*now*/, Topic& /*topic*/, const TopicDescription& /*next*/) {}
     // The topic is destroyed right after this call.

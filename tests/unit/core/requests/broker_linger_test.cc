@@ -71,6 +71,13 @@ TEST_CASE("the batch behind a producer's full window does not wait a second roun
     CHECK(!goes_at_once(2'000));
 }
 
+TEST_CASE("what lingers is stored before its topic changes", "[broker_linger]") {
+    LingerShell shell;
+    const std::uint64_t id = shell.submit(plain_record("slow", "a"));
+    shell.ask(AlterTopicRequest{"slow", {{"partitions", "3"}}});
+    CHECK(shell.take(id));
+}
+
 TEST_CASE("a stop stores what lingers, and a deletion rejects it", "[broker_linger]") {
     LingerShell shell;
     shell.submit(plain_record("slow", "a"));
