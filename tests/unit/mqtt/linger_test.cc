@@ -51,6 +51,16 @@ TEST_CASE("a message does not linger until it has expired", "[linger]") {
     CHECK(panel.take(1) == Texts{"brief"});
 }
 
+TEST_CASE("a client that has filled its window of 20 does not wait for the round", "[linger]") {
+    LingerWorld world(1, 1);
+    ScriptedClient device(world, clean_connect("d"));
+    world.begin_round();
+    for (mq::PacketId id = 1; id <= 20; ++id)
+        device.socket->send(mq::Publish{"t", as_bytes("v"), kQos1, false, false, id});
+    world.pass(1'000);
+    CHECK(device.responses.size() == 20);
+}
+
 TEST_CASE("the progress of a share adds no write of its member's session", "[linger]") {
     LingerWorld world(1, 1);
     ScriptedClient worker(world, lasting_connect("worker")), device(world, clean_connect("d"));

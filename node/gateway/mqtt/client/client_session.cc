@@ -122,12 +122,14 @@ void ClientSession::on_tick() {
                   "the client was silent for 1.5 times its keep-alive");
     }
     if (!wire.is_open() || phase_ == Phase::claiming) return wake();
+    intake_.on_tick();
     if (phase_ == Phase::online && delivery_) delivery_->on_tick();
 }
 
 std::uint64_t ClientSession::next_tick_ms() const {
     const ClientWire& wire = core_.wire;
-    if (phase_ != Phase::online || is_contended_ || !wire.has_socket() || (delivery_ && delivery_->owes_checkpoint()))
+    if (phase_ != Phase::online || is_contended_ || !wire.has_socket() || intake_.may_have_full_window() ||
+        (delivery_ && delivery_->owes_checkpoint()))
         return 0;
     const std::uint64_t limit_ms = std::uint64_t{core_.terms.keep_alive_s} * 1500;
     return limit_ms == 0 ? kNeverMs : core_.context().now_ms() + limit_ms - std::min(limit_ms, wire.silent_ms());

@@ -241,7 +241,14 @@ void PublishIntake::add_pending(Pending pending) {
         return;  // it needs no acknowledgement, and the one before it already stands for its batch
     }
     pending_.push_back(std::move(pending));
-    if (pending_.size() >= kReceiveMaximum) core_.context().linger.hurry();
+    if (pending_.size() > kUsualWindow) has_usual_window_ = false;
+    if (pending_.size() >= (has_usual_window_ ? kUsualWindow : kReceiveMaximum)) core_.context().linger.hurry();
+}
+
+void PublishIntake::on_tick() {
+    if (!may_have_full_window() || core_.wire.silent_ms() < kTickMs) return;
+    has_usual_window_ = true;
+    core_.context().linger.hurry();
 }
 
 void PublishIntake::on_staged_done(PacketId id, Reason reason) {

@@ -34,12 +34,18 @@ class PublishIntake {
     // Sends the acknowledgements that are due.
     void advance();
     bool is_idle() const { return pending_.empty(); }
+    // MQTT does not tell a client's window. One that falls silent at the usual size has filled it, and cannot fill a
+    // round of `linger`.
+    bool may_have_full_window() const { return pending_.size() == kUsualWindow; }
+    void on_tick();
 
     // Sorted.
     const std::vector<PacketId>& received() const { return received_; }
     void set_received(std::vector<PacketId> ids);
 
   private:
+    static constexpr std::size_t kUsualWindow = 20;  // of Paho and Mosquitto
+
     struct Pending {
         PublishTicket stored{};    // without a batch if it is staged or refused
         PublishTicket retained{};  // without one unless it is in the shared batches, and retained
@@ -77,8 +83,9 @@ class PublishIntake {
     std::vector<const PartitionQueue*> used_queues_;  // since the last staged publish, under these routes
     std::uint64_t routes_version_ = 0;
     std::uint32_t lookup_ticket_ = 0;  // while a publish waits for its topic's present limit
-    bool is_closing_ = false;          // the last of pending_ will close the connection
-    bool is_staging_ = false;          // the kind of those in pending_
+    bool has_usual_window_ = false;
+    bool is_closing_ = false;  // the last of pending_ will close the connection
+    bool is_staging_ = false;  // the kind of those in pending_
 };
 
 }  // namespace sedge::gateway::mqtt
