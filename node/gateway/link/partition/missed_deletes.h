@@ -13,8 +13,9 @@ namespace sedge::gateway::link {
 
 class MissedDeletes {
   public:
-    // The receiver has nothing yet, so it lacks no tombstone that is gone by now.
-    void on_empty_receiver() {
+    // The receiver has nothing yet, so it lacks no tombstone that is gone by now, when the source ends at `end`.
+    void on_empty_receiver(Offset end) {
+        first_end_ = end;
         if (horizon_ == Offset{}) horizon_.reset();
     }
     // What was counted has not reached the receiver.
@@ -26,12 +27,13 @@ class MissedDeletes {
     bool on_horizon(Offset horizon) {
         const auto before = std::exchange(horizon_, horizon);
         const auto hole = std::exchange(hole_, std::nullopt);
-        return before && hole && horizon != *before && horizon > *hole;
+        return hole && (before ? horizon != *before : horizon > first_end_) && horizon > *hole;
     }
 
   private:
     std::optional<Offset> horizon_ = Offset{};
     std::optional<Offset> hole_;
+    Offset first_end_;
 };
 
 }  // namespace sedge::gateway::link

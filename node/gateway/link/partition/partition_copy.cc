@@ -206,7 +206,7 @@ void PartitionCopy::locate_without_cursor(std::uint64_t now_ms) {
     resume_at({unwanted_end > first ? Offset{unwanted_end.value - 1} : first});
     located_ms_ = now_ms;
     must_step_ = beginning_.floor() > first;
-    if (floor_ == Offset{} || has_start) deletes_.on_empty_receiver();
+    if (floor_ == Offset{} || has_start) deletes_.on_empty_receiver(end_);
 }
 
 void PartitionCopy::on_probe(std::uint64_t now_ms, const FetchedPart& part, const BatchHeader* batch) {
