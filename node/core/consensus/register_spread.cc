@@ -86,7 +86,16 @@ void Registers::State::relay(const RegisterKey& key, const ChosenValue& chosen) 
 void Registers::State::on_voters(std::uint64_t now_ms) {
     const ChosenValue& chosen = known.find(kVotersKey)->second;
     auto next = decode_voter_set(chosen.value);
-    if (!next || next->number < voters.number) return;
+    if (!next) return;
+    // A disk from the time of a single voter has chosen an earlier configuration under a higher ballot. Its node learns the present one
+    // only if that is chosen again.
+    if (next->number < voters.number) {
+        const auto restore = [this](const RegisterValue& current) -> std::optional<RegisterValue> {
+            const auto set = decode_voter_set(current);
+            return set && set->number < voters.number ? std::optional(chosen_voters.value) : std::nullopt;
+        };
+        return enqueue(now_ms, std::string(kVotersKey), {restore, {}});
+    }
     const bool is_first = voters.number == 0;
     const bool is_newer = next->number > voters.number;
     const VoterSet before = std::exchange(voters, std::move(*next));
