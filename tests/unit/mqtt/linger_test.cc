@@ -61,6 +61,14 @@ TEST_CASE("a client that has filled its window of 20 does not wait for the round
     CHECK(device.responses.size() == 20);
 }
 
+TEST_CASE("a stop lets a clean session finish its gathered publish of QoS 2", "[linger]") {
+    LingerWorld world(1, 1);
+    ScriptedClient device(world, clean_connect("d"));
+    world.begin_round();
+    world.time.later(300'000, [&] { world.stop(0, [] {}); });
+    CHECK(device.publish("t", "once", kQos2) == mq::Reason::success);
+}
+
 TEST_CASE("the progress of a share adds no write of its member's session", "[linger]") {
     LingerWorld world(1, 1);
     ScriptedClient worker(world, lasting_connect("worker")), device(world, clean_connect("d"));

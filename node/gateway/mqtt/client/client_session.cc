@@ -457,7 +457,9 @@ void ClientSession::serve() {
         intake_.advance();
     }
     if (delivery_ && wire.is_open()) delivery_->advance();
-    if (core_.context().is_stopping && intake_.is_idle()) wire.close(Reason::server_shutting_down);
+    // A client with a clean session would repeat the publishes that it has not released.
+    const bool awaits_release = !core_.is_persistent() && !intake_.received().empty() && !wire.has_backlog();
+    if (core_.context().is_stopping && intake_.is_idle() && !awaits_release) wire.close(Reason::server_shutting_down);
     if (!wire.has_socket() && !wire.has_backlog()) wire.close();
     if (!wire.is_open()) begin_closing();
 }
