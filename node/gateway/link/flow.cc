@@ -86,7 +86,8 @@ void Flow::adopt(std::uint64_t now_ms, const std::vector<ListedTopic>& listed, s
         auto& [name, topic] = *each;
         const ListedTopic* info = find(name);
         const bool is_listed = info != nullptr && info->id == topic.pair().source_id;
-        if (!is_listed) topic.on_unlisted(was_away_);
+        if (!is_listed)
+            topic.on_unlisted(was_away_ || (route_.is_pull() && !route_.goes_at_once(topic.pair().priority)));
         // The far side does not list a topic that the user may no longer read.
         const bool may_be_hidden = info == nullptr && route_.is_pull() && !topic.is_known_deleted();
         if (!is_listed && !may_be_hidden) deleted_.add(now_ms, topic);

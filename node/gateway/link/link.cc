@@ -149,9 +149,12 @@ void Link::connect_for_rounds(Moment& moment) {
         rounds_.stay_connected(now_ms);
     } else if (!had_hung_up) {
         // Only a connection can end a stall.
-        const bool is_done = has_finished_round() && !uplink_.awaits_response(now_ms) &&
-                             !values_.is_busy_by(now_ms + 2 * tuning_.patience_ms) && !status(now_ms, now_ms).stall;
-        rounds_.hang_up_if(moment, is_done, values_.has_topics());
+        const bool is_done = has_finished_round() && !values_.is_busy_by(now_ms + 2 * tuning_.patience_ms) &&
+                             !status(now_ms, now_ms).stall;
+        if (is_done && uplink_.awaits_response(now_ms)) return;
+        const auto is_pushed = [this](const std::string& each) { return link_matches(definition_.push, each); };
+        const auto& pull = flows_[1];
+        rounds_.hang_up_if(moment, is_done, is_done && pull && std::ranges::any_of(pull->targets(), is_pushed));
     } else if (auto& push = flows_[0]) {
         push->await_urgent_records(moment);
     }

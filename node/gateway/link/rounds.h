@@ -39,12 +39,12 @@ class Rounds {
         return has_long_rounds(link_, tuning_) && !may_pull_raised_topic() &&
                (remote_kind_of(link_) != RemoteKind::mqtt || link_.pull.empty());
     }
-    // `is_done` must hold for a moment, since a response may lead to further work. `settles_keys`: the sides write
-    // their winners only after the round's records, so the round is repeated once.
-    void hang_up_if(Moment& moment, bool is_done, bool settles_keys) {
+    // `is_done` must hold for a moment, since a response may lead to further work. With `is_two_way` the round is
+    // repeated once, for the echoes of its records and for the winners of its keys.
+    void hang_up_if(Moment& moment, bool is_done, bool is_two_way) {
         done_ms_ = is_done ? std::min(done_ms_, moment.now_ms()) : kNeverMs;
         has_hung_up_ = is_done && moment.has_reached(std::max(done_ms_ + tuning_.survey_ms, stays_until_ms_));
-        if (!has_hung_up_ || !settles_keys || std::exchange(is_repeated_, true)) return;
+        if (!has_hung_up_ || !is_two_way || std::exchange(is_repeated_, true)) return;
         ++number_;
         has_hung_up_ = false;
         done_ms_ = kNeverMs;

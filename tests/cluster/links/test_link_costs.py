@@ -100,6 +100,16 @@ def test_a_tombstone_that_vanishes_between_rounds_is_a_gap(new_node):
     wait_for_link(site, "up", lambda link: link["gaps"]["records"] == 1, "it reports the gap")
 
 
+def test_a_pulled_topic_that_is_deleted_between_rounds_is_a_gap(new_node):
+    site, hub = new_node("site").start(), new_node("hub").start()
+    write(hub, "t", [b"first"])
+    create_link(site, "up", hub, "--pull", "t*", "--every", "1h", "--keep-alive", "2h")
+    wait_caught_up(site, "up")
+    write(hub, "t", [b"unsent"])
+    Sedge(hub).run("topic", "delete", "t")
+    wait_for_link(site, "up", lambda link: link["gaps"]["records"] == 1, "it reports the gap")
+
+
 def test_a_rejected_push_counts_its_lag(new_node, keys):
     site, hub = new_node("site").start(), new_node("hub", keys=keys).start()
     add_link_user(hub)

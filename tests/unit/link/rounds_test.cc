@@ -90,4 +90,16 @@ TEST_CASE("A raised topic that is made between the rounds is pulled at once", "[
     CHECK(rig.seconds_until("alarms", 1) < 5);
 }
 
+TEST_CASE("A link hangs up although its keep-alive never rests for a second", "[rounds]") {
+    LinkRig rig(Way::push, kSlowLine);
+    LinkDefinition link = rig.link_of({"t"});
+    link.every_ms = 3'600'000;
+    link.keep_alive_ms = 1'000;
+    rig.create(link);
+    rig.world.pass(10 * kSecondUs);
+    const std::uint64_t before = rig.line_bytes();
+    rig.world.pass(10 * kSecondUs);
+    CHECK(rig.line_bytes() == before);
+}
+
 }  // namespace sedge::sim

@@ -14,7 +14,6 @@ class ValueChecks {
     // Requires a connection to a mesh. The flows outlive this object.
     void poll(Moment& moment, const Flow& push, const Flow& pull);
     void on_disconnect();
-    bool has_topics() const { return !topics_.empty(); }
     // Whether a comparison is running, or begins by that time.
     bool is_busy_by(std::uint64_t time_ms) const;
     // Empty if no topic is known to differ.
