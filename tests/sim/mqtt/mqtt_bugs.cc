@@ -7,6 +7,7 @@
 #include "node/gateway/mqtt/base/message.h"
 #include "schema/mqtt/session_record.h"
 #include "schema/record_batch.h"
+#include "schema/topics/linger.h"
 
 namespace sedge::sim {
 
@@ -24,12 +25,12 @@ std::span<const MqttBugName> mqtt_bugs() {
         MqttBugName{MqttBug::keep_will, "keep_will"},
         MqttBugName{MqttBug::skip_ahead, "skip_ahead"},
         MqttBugName{MqttBug::retain_first_value, "retain_first_value"},
-        MqttBugName{MqttBug::forget_place, "forget_place"},
+        MqttBugName{MqttBug::forget_place, "forget_place", 165},
         MqttBugName{MqttBug::forget_number, "forget_number"},
-        MqttBugName{MqttBug::no_seal, "no_seal", 306},
+        MqttBugName{MqttBug::no_seal, "no_seal", 391},
         MqttBugName{MqttBug::always_valid, "always_valid"},
-        MqttBugName{MqttBug::needs_nothing, "needs_nothing", 320},
-        MqttBugName{MqttBug::forget_mark, "forget_mark", 130},
+        MqttBugName{MqttBug::needs_nothing, "needs_nothing", 635},
+        MqttBugName{MqttBug::forget_mark, "forget_mark", 1570},
         MqttBugName{MqttBug::forget_seam_ends, "forget_seam_ends"},
         MqttBugName{MqttBug::trust_linger, "trust_linger", 35},
     };
@@ -50,6 +51,8 @@ void MqttBugPlanter::plant(gateway::EncodedRequest& encoded) {
     if (fetch != nullptr && bug_ == MqttBug::read_uncommitted && fetch->topic != mq::kSessionsTopic) {
         fetch->isolation = Isolation::uncommitted;
     }
+    if (bug_ == MqttBug::trust_linger && encoded.stamp.linger_ms.value_or(0) != 0)
+        encoded.stamp.linger_ms = std::uint16_t{kMaxLingerMs};
     StampedFence& fence = encoded.stamp.fence;
     const bool is_seal = std::holds_alternative<ListOffsetsRequest>(request.body);
     if (bug_ == (is_seal ? MqttBug::no_seal : MqttBug::needs_nothing)) fence.needs = 0;
