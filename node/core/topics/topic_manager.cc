@@ -13,6 +13,7 @@
 #include "node/core/log/topic/topic_config_names.h"
 #include "node/core/planning/eligible_nodes.h"
 #include "node/core/topics/internal_topics.h"
+#include "schema/mqtt/mqtt_rule.h"
 #include "schema/topics/mqtt_topics.h"
 #include "schema/topics/topic_level.h"
 #include "schema/topics/topic_settings.h"
@@ -72,6 +73,18 @@ Status apply_config(const CreateTopicRequest& request, TopicConfig& config) {
         if (Status status = set_config(config, key, value); !status.ok()) return status;
     }
     return check_min_insync(config, request.replicas);
+}
+
+// An MQTT record and its retained copy share their packets and their sync if one node leads both.
+void lead_beside_partner(const Catalogue& catalogue, TopicDescription& topic) {
+    if (topic.name != mqtt::kDefaultTopic && topic.name != kMqttRetainedTopic) return;
+    const Topic* partner = catalogue.find(topic.name == kMqttRetainedTopic ? mqtt::kDefaultTopic : kMqttRetainedTopic);
+    if (partner == nullptr || topic.partitions != 1 || partner->partitions.size() != 1) return;
+    const std::vector<std::string> theirs = replicas_of(partner->description, PartitionIndex{});
+    if (theirs.empty()) return;
+    const auto end = topic.nodes.begin() + static_cast<std::ptrdiff_t>(topic.replicas);
+    if (const auto leader = std::find(topic.nodes.begin(), end, theirs.front()); leader != end)
+        std::iter_swap(topic.nodes.begin(), leader);
 }
 
 // The key may have any of its spellings.
@@ -136,6 +149,7 @@ void TopicManager::on_create(Now now, const ConnectionId& from, std::uint64_t co
     const std::size_t bytes = kMaxDescriptionBytes + (topic.config.ancestors.empty() ? 0 : kMaxAncestorBytes);
     if (status.ok()) status = writes_.ensure_capacity(now, SegmentBudget::entry_bytes(bytes), purpose);
     if (!status.ok()) return responder_.reject(from, correlation_id, std::move(status));
+    lead_beside_partner(catalogue_, topic);
     propose_creation(now, from, correlation_id, std::move(wanted));
 }
 

@@ -3,6 +3,7 @@
 import pytest
 
 from harness import Sedge, wait_until
+from harness.mesh import Mesh
 from mqtt_support import Device, stored, with_mqtt
 
 SYNCS = "sedge_journal_syncs_total"
@@ -54,3 +55,14 @@ def test_skipped_syncs_leave_nothing_that_points_beyond_the_records(powerfs, new
     assert Device().connect(node).subscribe("plant/0").next().payload.decode() == last
     Device().connect(node).publish("plant/1", "end")
     assert all(each.topic == "plant/0" for each in panel.connect(node).until())
+
+
+def test_the_retained_copies_prefer_the_leader_of_their_records(new_node):
+    mesh = Mesh(new_node, 3)
+    node = with_mqtt(mesh.nodes[0])
+    mesh.start()
+    sedge = Sedge(node)
+    sedge.run("topic", "create", "mqtt", "-r", "3")
+    Device().connect(node).publish("plant/0", "on", retain=True)
+    topics = [sedge.json("topic", "describe", name) for name in ("mqtt", "__mqtt_retained")]
+    assert len({topic["partitions"][0]["replicas"][0] for topic in topics}) == 1
