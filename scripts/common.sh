@@ -23,7 +23,7 @@ configure() {
     [ -x "$ninja" ] || ninja="$(command -v ninja)" || die "ninja is missing: run scripts/setup"
     local options=("-DCMAKE_MAKE_PROGRAM=$ninja")
     if command -v ccache >/dev/null; then
-        options+=(-DCMAKE_CXX_COMPILER_LAUNCHER=ccache)
+        options+=("-DCMAKE_CXX_COMPILER_LAUNCHER=$root/scripts/building/cached_compiler")
         export CCACHE_BASEDIR="$root" CCACHE_NOHASHDIR=1
         export CCACHE_SLOPPINESS=include_file_ctime,include_file_mtime,pch_defines,time_macros  # for precompiled headers
     fi
