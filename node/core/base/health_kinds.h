@@ -49,6 +49,7 @@ inline constexpr std::array kRows{
     HealthRow{"node_dead", Severity::problem, Witness::mesh, Names::nothing, true},
     HealthRow{"retirement_stuck", Severity::problem, Witness::mesh, Names::any_topic},
     HealthRow{"node_not_answering", Severity::problem, Witness::node, Names::nothing},
+    HealthRow{"path_broken", Severity::problem, Witness::mesh, Names::nothing},
     HealthRow{"nodes_missing", Severity::problem, Witness::node, Names::nothing},
     HealthRow{"cannot_join", Severity::problem, Witness::node, Names::nothing},
     HealthRow{"key_mismatch", Severity::problem, Witness::node, Names::nothing},

@@ -133,8 +133,11 @@ std::vector<Membership::Change> Cluster::take_member_changes() {
 }
 
 bool Cluster::refresh_members() {
+    have_members_changed_ |= membership_->paths().take_change();
     if (!std::exchange(have_members_changed_, false)) return false;
+    set_own_label(kUnreachableLabel, BrokenPaths::label_for(membership_->paths().broken(), members()));
     const std::vector<Member> all = members();
+    broken_paths_ = BrokenPaths(all);
     registers_->on_members(all);
     cannot_store_.clear();
     for (const Member& each : all) {

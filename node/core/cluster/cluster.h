@@ -15,6 +15,7 @@
 
 #include "node/core/base/lifecycle.h"
 #include "node/core/base/part.h"
+#include "node/core/cluster/broken_paths.h"
 #include "node/core/consensus/registers.h"
 #include "node/core/membership/membership.h"
 #include "node/core/peer/peer_sender.h"
@@ -67,6 +68,7 @@ class Cluster final : public PeerAddresses, public Part {
     bool is_replaced_by_namesake(NodeId node) const;
     // False while the node's disk is full or stalled.
     bool can_store(NodeId node) const { return node == options_.node_id ? can_store_ : !cannot_store_.contains(node); }
+    const BrokenPaths& broken_paths() const { return broken_paths_; }
     // How long a client's request may wait for other nodes.
     std::uint64_t request_timeout_ms() const;
     // How long a query for health or offsets waits for other nodes before it goes on without them.
@@ -76,11 +78,11 @@ class Cluster final : public PeerAddresses, public Part {
 
     // The changes of members since the last call.
     std::vector<Membership::Change> take_member_changes();
-    // Brings the registers and can_store() up to date with the members. False if no member has changed.
+    // Brings the registers, can_store() and broken_paths() up to date. False if no member or path has changed.
     bool refresh_members();
 
     // --- What this node advertises ---
-    // An empty value removes the label. Beside the most labels that a user may set, three of the node's own four fit.
+    // An empty value removes the label. Beside the most labels that a user may set, three of the node's own fit.
     // kDamageLabel is then left out, because peers only report it, whereas they act on the others.
     void set_own_label(std::string_view key, std::string value);
     // `problem`: the value of kDiskLabel; empty if the disk can store.
@@ -145,6 +147,7 @@ class Cluster final : public PeerAddresses, public Part {
     bool have_members_changed_ = false;
     bool can_store_ = true;
     std::set<NodeId> cannot_store_;  // the peers that advertise a disk problem
+    BrokenPaths broken_paths_;
     std::vector<RegisterKey> updates_;
     std::vector<Finished> finished_;
     std::uint32_t feature_level_ = kFirstFeatureLevel;

@@ -35,7 +35,8 @@ void HealthService::respond(const ConnectionId& to, std::uint64_t correlation_id
 
 bool HealthService::begin_survey(Now now) {
     if (!cluster_.has_started() || !lifecycle_.may_gossip()) return false;
-    const std::vector<NodeId> peers = cluster_.living_peers();
+    std::vector<NodeId> peers = cluster_.living_peers();
+    std::erase_if(peers, [this](NodeId each) { return cluster_.broken_paths().contains(options_.node_id, each); });
     if (peers.empty()) return false;
     std::map<NodeId, std::string> names;
     for (const NodeId peer : peers) names.emplace(peer, cluster_.name_of(peer));

@@ -11,6 +11,7 @@ namespace sedge::node {
 void MemberHealth::add_problems(Now now, std::vector<HealthProblem>& all) const {
     const std::vector<Member> members = cluster_.members();
     add_member_problems(members, all);
+    add_path_problems(all);
     for (const KeyMismatch& each : notes_.key_mismatches()) {
         const auto member = std::ranges::find(members, each.node, &Member::id);
         all.push_back({HealthKind("key_mismatch"), member == members.end() ? options_.node_name : member->facts.name,
@@ -55,6 +56,17 @@ void MemberHealth::add_member_problems(const std::vector<Member>& members, std::
         text += (text.empty() ? "" : "; ") + version + ": " + listed(names);
     all.push_back(
         {HealthKind("versions_differ"), "mesh", text + ". They work together while you upgrade one after the other"});
+}
+
+void MemberHealth::add_path_problems(std::vector<HealthProblem>& all) const {
+    for (const auto& [one, other] : cluster_.broken_paths().all()) {
+        const auto [first, second] = std::minmax({cluster_.name_of(one), cluster_.name_of(other)});
+        all.push_back({HealthKind("path_broken"), first + "," + second,
+                       first + " and " + second +
+                           " both run, but do not reach each other: check the network and the firewalls between them. "
+                           "Replicas on nodes that reach both lead meanwhile. A partition without such a replica is "
+                           "unavailable at one of the two"});
+    }
 }
 
 void MemberHealth::add_two_nodes_notice(const std::vector<Member>& members, std::vector<HealthProblem>& all) const {

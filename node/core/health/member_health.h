@@ -22,6 +22,7 @@ class MemberHealth final : public ProblemSource {
   private:
     std::string removal_advice(const std::string& node) const;
     void add_member_problems(const std::vector<Member>& members, std::vector<HealthProblem>& all) const;
+    void add_path_problems(std::vector<HealthProblem>& all) const;
     void add_two_nodes_notice(const std::vector<Member>& members, std::vector<HealthProblem>& all) const;
     void add_clock_problems(const std::vector<Member>& members, std::vector<HealthProblem>& all) const;
     void add_join_problems(Now now, std::vector<HealthProblem>& all) const;

@@ -60,12 +60,15 @@ void Membership::on_message(std::uint64_t now_ms, NodeId from, const GossipMessa
         send_ping(now_ms, indirect->target, sequence);
     } else if (const auto* ack = std::get_if<Ack>(&message.body)) {
         link_times_.on_ack(now_ms, from, ack->sequence);
+        if (ack->sequence != 0) paths_.on_direct_ack(from);
         if (const auto relay = relays_.find(ack->sequence); relay != relays_.end()) {
             send(relay->second.asker, {Ack{relay->second.asked_sequence}, {}});
             relays_.erase(relay);
         } else if (const auto probe = probes_.extract(ack->sequence)) {
             is_worth_probing = !probe.mapped().asked_others && now_ms < probe.mapped().started_ms + options_.ping_timeout_ms;
             health_.better();
+            if (const NodeId target = probe.mapped().target; target != from)
+                paths_.on_relayed_ack(now_ms, target, link_times_.timeout_ms(target, PathWatch::kBrokenAfterMs, RoundTrips::stall));
         }
     } else if (const auto* nack = std::get_if<Nack>(&message.body)) {
         const auto probe = probes_.find(nack->sequence);

@@ -17,6 +17,7 @@
 #include "node/core/membership/gossip_message.h"
 #include "node/core/base/member.h"
 #include "node/core/base/random.h"
+#include "node/core/membership/path_watch.h"
 #include "node/core/membership/retirements.h"
 #include "node/core/membership/rumours.h"
 #include "node/core/membership/suspicion.h"
@@ -69,6 +70,7 @@ class Membership {
     std::size_t living() const;                // alive or suspect, this node included
     std::uint64_t fingerprint() const;         // equal on two nodes that know the same
     const LinkTimes& link_times() const { return link_times_; }
+    PathWatch& paths() { return paths_; }
 
   private:
     struct Entry {
@@ -132,6 +134,7 @@ class Membership {
     Rumours rumours_;
     LocalHealth health_;
     LinkTimes link_times_;
+    PathWatch paths_;
     std::uint64_t last_event_ms_ = 0;
     std::map<std::uint64_t, Probe> probes_;    // by sequence
     std::map<std::uint64_t, Relay> relays_;    // by the sequence of our ping

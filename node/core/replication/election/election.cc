@@ -160,7 +160,8 @@ bool Election::is_first_living_replica(const Topic& topic, const Partition& part
 std::vector<NodeId> Election::earlier_candidates(const Topic& topic, const Partition& partition) const {
     const std::optional<PartitionRegister>& chosen = partition.role->chosen();
     const bool comes_last = chosen && chosen->leader == options_.node_id;
-    const auto may_lead = [&chosen](NodeId node) {
+    const auto may_lead = [&](NodeId node) {
+        if (chosen && cluster_.broken_paths().reaches_more(options_.node_id, node)) return false;
         return !chosen || (node != chosen->leader && std::ranges::count(chosen->isr, node, &Replica::node) > 0);
     };
     std::vector<NodeId> earlier;
@@ -179,7 +180,7 @@ bool Election::is_any_electing(Now now, const std::vector<NodeId>& nodes, std::u
 
 // How long this node leaves a failover to the earlier candidates. Each needs two round trips to the voters, and this
 // node has to hear of the outcome.
-std::uint64_t Election::stagger_ms(const Topic& topic, const Partition& partition) const {
+std::uint64_t Election::stagger_ms(Now now, const Topic& topic, const Partition& partition) const {
     const std::uint64_t quorum_ms = cluster_.registers().quorum_round_trip_ms();
     std::uint64_t wait_ms = 0;
     for (const NodeId each : earlier_candidates(topic, partition)) {
@@ -188,6 +189,8 @@ std::uint64_t Election::stagger_ms(const Topic& topic, const Partition& partitio
     const bool was_leader = partition.role->chosen()->leader == options_.node_id;
     const std::uint64_t rank = was_leader ? replicas_of(topic.description, partition.id.partition).size()
                                           : rank_among_replicas(topic, partition, options_.node_name);
+    if (transfer_.has_better_connected(now, *partition.role->chosen()))
+        wait_ms += cluster_.links().slowest_timeout_ms(mesh_limits::kSilenceMs, RoundTrips::stall);
     return std::max(wait_ms, rank * kCandidateStaggerMs);
 }
 
@@ -233,7 +236,7 @@ void Election::try_take_over(Now now, const Topic& topic, Partition& partition) 
     }
     if (!has_restarted) {
         Candidacy& candidacy = role.candidacy;
-        if (candidacy.is_first_attempt()) candidacy.wait_until(now.monotonic_ms + stagger_ms(topic, partition));
+        if (candidacy.is_first_attempt()) candidacy.wait_until(now.monotonic_ms + stagger_ms(now, topic, partition));
         if (!candidacy.may_propose(now.monotonic_ms)) return timer_.run_no_later_than(candidacy.next_try_ms());
         const std::uint64_t pause_ms = cluster_.links().slowest_timeout_ms(mesh_limits::kAskAgainMs, RoundTrips::stall);
         if (is_any_electing(now, earlier_candidates(topic, partition), pause_ms)) return;

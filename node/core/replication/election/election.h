@@ -29,7 +29,7 @@ class Election {
     bool is_first_living_replica(const Topic& topic, const Partition& partition) const;
     std::vector<NodeId> earlier_candidates(const Topic& topic, const Partition& partition) const;
     bool is_any_electing(Now now, const std::vector<NodeId>& nodes, std::uint64_t within_ms) const;
-    std::uint64_t stagger_ms(const Topic& topic, const Partition& partition) const;
+    std::uint64_t stagger_ms(Now now, const Topic& topic, const Partition& partition) const;
     bool is_candidate(Now now, const Partition& partition) const;
     void try_take_over(Now now, const Topic& topic, Partition& partition);
 

@@ -60,10 +60,16 @@ bool LeadershipTransfer::has_successor(Now now, const PartitionRegister& chosen)
     return std::ranges::any_of(chosen.isr, [&](const Replica& each) { return is_successor(now, each); });
 }
 
+bool LeadershipTransfer::has_better_connected(Now now, const PartitionRegister& chosen) const {
+    return std::ranges::any_of(chosen.isr, [&](const Replica& each) {
+        return cluster_.broken_paths().reaches_more(each.node, options_.node_id) && is_successor(now, each);
+    });
+}
+
 bool LeadershipTransfer::successors_have_all(Now now, const Partition& partition) const {
     const LeaderReplicas& replicas = partition.role->leader().replicas;
     return std::ranges::all_of(replicas.chosen().isr, [&](const Replica& each) {
-        if (!is_successor(now, each)) return true;
+        if (!is_successor(now, each) || cluster_.broken_paths().contains(options_.node_id, each.node)) return true;
         const auto known = replicas.followers().find(each);
         return known != replicas.followers().end() && known->second.end >= partition.end;
     });
@@ -85,7 +91,9 @@ void LeadershipTransfer::review(Now now, Partition& partition) {
     if (partition.role->candidacy.is_proposing()) return;
     LeaderRole& leader = partition.role->leader();
     TransferState& transfer = leader.transfer;
-    const bool is_forced = !cluster_.can_store(options_.node_id) && has_successor(now, leader.replicas.chosen());
+    const bool is_forced = cluster_.can_store(options_.node_id)
+                               ? has_better_connected(now, leader.replicas.chosen()) && !partition.role->is_moving()
+                               : has_successor(now, leader.replicas.chosen());
     if (!is_forced && transfer.purpose() == Purpose::none) return transfer.cancel();
     if (!is_forced && partition.has_lingering) return;  // LingeringProduces sees the purpose, and ends its round
     transfer.begin_draining(now.monotonic_ms);
@@ -108,6 +116,7 @@ const Member* LeadershipTransfer::ready_preferred_leader(const Topic& topic, con
     const Member* preferred = cluster_.member(names.front());
     if (preferred == nullptr || preferred->state != MemberState::alive || !cluster_.can_store(preferred->id))
         return nullptr;
+    if (cluster_.broken_paths().reaches_more(options_.node_id, preferred->id)) return nullptr;
     const auto& isr = partition.role->leader().replicas.chosen().isr;
     return std::ranges::count(isr, preferred->id, &Replica::node) > 0 ? preferred : nullptr;
 }

@@ -1,5 +1,5 @@
 // Moves leadership away from a living leader (docs/design/replication.md): back to the preferred leader, away from a
-// disk that is full or stalled, and away from a node that shuts down.
+// disk that is full or stalled, from a broken path, and from a node that shuts down.
 //
 // The leader first stops taking records, so that its successors get all that it has, and then resigns. A node that
 // cannot store advertises that. It leaves the ISRs that it follows, and later returns like any replica that was behind.
@@ -26,6 +26,8 @@ class LeadershipTransfer {
     void add_disk_problems(std::vector<HealthProblem>& all) const;
     // True if the ISR has another living replica whose node can store.
     bool has_successor(Now now, const PartitionRegister& chosen) const;
+    // True if one of those reaches more nodes than this one.
+    bool has_better_connected(Now now, const PartitionRegister& chosen) const;
 
     // --- For a partition that this node leads ---
     bool takes_records(Now now, const LeaderRole& leader) const;
