@@ -14,6 +14,7 @@
 #include "node/io/advertised_peer.h"
 #include "node/io/config/certificate_dates.h"
 #include "node/io/connection_limits.h"
+#include "node/io/discovery.h"
 #include "node/io/gateway/zmq_plain_port.h"
 #include "node/io/http/http_listener.h"
 #include "node/io/http/metrics_text.h"
@@ -129,6 +130,7 @@ Status Node::open() {
     if (auto status = open_journal(broker); !status.ok()) return status;
     // Last, so that a start that keeps failing uses up no epochs.
     if (auto status = directory_->store_epoch(broker.epoch.value); !status.ok()) return status;
+    if (config_.discovery) discovery_ = std::make_unique<Discovery>(config_, broker);
     create_loop();
     return {};
 }
@@ -421,6 +423,10 @@ void Node::housekeeping(Now now) {
     const auto disk_free_bytes = sampled_bytes == UINT64_MAX ? std::nullopt : std::optional(sampled_bytes);
     if (disk_free_bytes) broker_->on_free_space(*disk_free_bytes);
     report_key_mismatches();
+    if (discovery_) {
+        discovery_->poll(now, broker_->addresses());
+        broker_->on_problems("discovery", discovery_->problems(directory_->identity().node_name));
+    }
     plain_->report(now);
     report_limits(now, transport_limits_.uses(clients, peers));
     report_segment_wait(now);
@@ -485,7 +491,7 @@ void Node::report_key_mismatches() {
     for (const auto& peer : peers_->refusing_peers()) {
         mismatches.push_back({peer.node, key_mismatch_text(peer.address, peer.refusal)});
     }
-    broker_->on_key_mismatches(std::move(mismatches));
+    broker_->addresses().on_key_mismatches(std::move(mismatches));
 }
 
 // Returns the memory of a burst to the system when the burst is over, even if a trickle continues.

@@ -28,6 +28,7 @@
 
 namespace sedge::node {
 
+class Discovery;
 class LinkPort;
 class OwnHost;
 class TrustedTimeFile;
@@ -117,7 +118,8 @@ class Node {
     WearWatch wear_;
     std::unique_ptr<DataDirectory> directory_;  // its lock covers everything below
     std::unique_ptr<TrustedTimeFile> trusted_time_;
-    std::unique_ptr<OwnHost> own_host_;  // null if the options name the advertised host
+    std::unique_ptr<OwnHost> own_host_;     // null if the options name the advertised host
+    std::unique_ptr<Discovery> discovery_;  // null if it is off
     std::unique_ptr<Broker> broker_;
     std::unique_ptr<Journal> journal_;
     NetworkThread network_;

@@ -106,10 +106,6 @@ void Broker::on_storage_problems(std::vector<HealthProblem> problems) {
     parts_->integrity.on_journal_problems(std::move(problems));
 }
 
-void Broker::on_key_mismatches(std::vector<KeyMismatch> mismatches) {
-    parts_->notes.set_key_mismatches(std::move(mismatches));
-}
-
 void Broker::on_problems(std::string_view source, std::vector<HealthProblem> problems) {
     parts_->shell_problems.replace(source, std::move(problems));
 }
@@ -226,6 +222,8 @@ std::vector<HealthProblem> Broker::notes() const { return parts_->health_notes.a
 LinkBoard& Broker::links() { return parts_->links.board(); }
 
 ZmqBoard& Broker::plain_sockets() { return parts_->plain_sockets; }
+
+AddressBoard& Broker::addresses() { return parts_->joins; }
 
 // --- Users ---
 

@@ -29,6 +29,7 @@
 namespace sedge::node {
 
 class Catalogue;
+class AddressBoard;
 class LinkBoard;
 class UserDirectory;
 class ZmqBoard;
@@ -82,8 +83,6 @@ class Broker {
     void on_tick(Now now);
     // Problems that the shell knows of (quarantined ranges, ...): replaces the list; shown in cluster_health.
     void on_storage_problems(std::vector<HealthProblem> problems);
-    // The peers whose handshakes fail because of keys: replaces the list; shown in cluster_health.
-    void on_key_mismatches(std::vector<KeyMismatch> mismatches);
     // The problems of a gateway, for cluster_health. Replaces those that `source` has given before.
     void on_problems(std::string_view source, std::vector<HealthProblem> problems);
     // The shell's notes for cluster_health. Replaces the notes that `source`, such as a gateway, has given before.
@@ -117,6 +116,8 @@ class Broker {
     LinkBoard& links();
     // The stored plain sockets that this node runs; see plain_sockets/zmq_board.h.
     ZmqBoard& plain_sockets();
+    // See startup/address_board.h.
+    AddressBoard& addresses();
 
     // --- Users, as this node knows them now ---
     // nullopt if the key is neither the admin's nor a user's.

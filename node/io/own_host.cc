@@ -30,14 +30,14 @@ std::vector<std::string> outer_addresses_of(const std::string& name) {
 }  // namespace
 
 OwnHost::OwnHost(const NodeConfig& config, const std::vector<Member>& members, NodeId self)
-    : with_ipv6_(config.peer_address().host != "0.0.0.0") {
+    : with_ipv6_(config.peer_address().host != "0.0.0.0"), discovers_(config.discovery) {
     for (const HostPort& each : config.join) peers_.push_back(each.host);
     for (const Member& member : members) {
         const auto address = parse_host_port(member.facts.peer_address);
         if (address.ok()) (member.id == self ? stored_ : peers_.emplace_back()) = address->host;
     }
     std::erase_if(peers_, [](const std::string& host) { return !is_ip_address(host); });
-    uses_name_ = stored_.empty() ? is_name_usable(config) : stored_ == config.name;
+    uses_name_ = !discovers_ && (stored_.empty() ? is_name_usable(config) : stored_ == config.name);
     if (uses_name_) return;
     const auto own = interface_addresses(with_ipv6_);
     address_ = near_address(own);
@@ -62,7 +62,9 @@ std::string OwnHost::near_address(const std::vector<InterfaceAddress>& own) cons
         if (std::string near = address_near(own, hosts, address_.empty() ? stored_ : address_); !near.empty())
             return near;
     }
-    return {};
+    // A new router may hand out another subnet.
+    const auto lan = std::ranges::find_if(own, &InterfaceAddress::is_lan);
+    return discovers_ && lan != own.end() ? lan->address : "";
 }
 
 std::string OwnHost::any_address(const std::vector<InterfaceAddress>& own) const {

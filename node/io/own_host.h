@@ -26,6 +26,7 @@ class OwnHost {
     std::string any_address(const std::vector<InterfaceAddress>& own) const;
 
     bool with_ipv6_;
+    bool discovers_;
     bool uses_name_ = false;
     std::vector<std::string> peers_;  // the IP addresses in `join` and of the other members
     std::string stored_;              // the host by which the mesh knows this node

@@ -40,7 +40,7 @@ sedge_batch(io_zmq node/io/net node/io/zmq)
 sedge_batch(io_storage node/io/storage)
 sedge_batch(io_listeners node/io/http node/io/kafka node/io/link node/io/listener node/io/mqtt)
 sedge_batch(io_configuration COLD node/*.cc node/io/config node/io/diagnostics node/io/advertised_peer.cc node/io/join.cc
-    node/io/new_identity.cc node/io/own_host.cc node/io/security_report.cc node/io/shell_metrics.cc)
+    node/io/discovery.cc node/io/new_identity.cc node/io/own_host.cc node/io/security_report.cc node/io/shell_metrics.cc)
 
 sedge_batch(client client/*.cc client/net client/produce)
 sedge_batch(cli_records client/cli/commands client/cli/input client/cli/output)

@@ -62,6 +62,7 @@ inline constexpr std::array kRows{
     HealthRow{"versions_differ", Severity::notice, Witness::mesh, Names::nothing},
     HealthRow{"stream_blocked", Severity::notice, Witness::node, Names::nothing},
     HealthRow{"stream_port_unavailable", Severity::notice, Witness::node, Names::nothing},
+    HealthRow{"discovery_unavailable", Severity::notice, Witness::node, Names::nothing, false, kFeatureLevel4},
     // Voters
     HealthRow{"no_majority", Severity::problem, Witness::mesh, Names::nothing, true},
     HealthRow{"waiting_for_voters", Severity::problem, Witness::node, Names::nothing},

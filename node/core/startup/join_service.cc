@@ -44,6 +44,25 @@ bool JoinService::on_join_request(Now now, const PeerEnvelope& envelope) {
     return true;
 }
 
+std::vector<std::string> JoinService::lost_addresses(Now now) const {
+    std::vector<std::string> addresses;
+    if (lifecycle_.may_replicate() && cluster_.has_majority(now)) return addresses;
+    for (const Member& each : cluster_.members()) {
+        if (each.id != options_.node_id) addresses.push_back(each.facts.peer_address);
+    }
+    return addresses;
+}
+
+// The member learns this node's address from the gossip, and responds with its own.
+void JoinService::on_hint(NodeId node, const std::string& address) {
+    if (node == options_.node_id || cluster_.member(node) == nullptr) return;
+    fencing_.on_hint(node, address);
+    if (!lifecycle_.may_gossip()) return;
+    Buffer payload;
+    encode_gossip({FullState{true}, {cluster_.membership().self()}}, payload);
+    peers_.send_to_address(NodeId{}, address, peers_.envelope(node, PeerKind::gossip, payload));
+}
+
 // After a restart a node remembers both a member and its predecessor as living. The member that asks from their common
 // address is the one that runs, and its replicas may be awaited: it must not wait until the other is found dead.
 bool JoinService::holds_name_against(const Member& namesake, const Member& joiner) const {

@@ -6,11 +6,12 @@
 #include "node/core/base/limit_listener.h"
 #include "node/core/membership/join_message.h"
 #include "node/core/membership/peer_notes.h"
+#include "node/core/startup/address_board.h"
 #include "node/core/startup/startup_fencing.h"
 
 namespace sedge::node {
 
-class JoinService {
+class JoinService final : public AddressBoard {
   public:
     JoinService(const BrokerOptions& options, const Lifecycle& lifecycle, const Cluster& cluster, PeerSender& peers,
                 PeerNotes& notes, const DiskHistory& disks, StartupFencing& fencing);
@@ -19,6 +20,12 @@ class JoinService {
 
     // False if the request does not decode.
     bool on_join_request(Now now, const PeerEnvelope& envelope);
+
+    void on_key_mismatches(std::vector<KeyMismatch> mismatches) override {
+        notes_.set_key_mismatches(std::move(mismatches));
+    }
+    std::vector<std::string> lost_addresses(Now now) const override;
+    void on_hint(NodeId node, const std::string& address) override;
 
   private:
     // Empty if the node may join.

@@ -146,6 +146,10 @@ void StartupFencing::on_join_request(NodeId from, const std::string& address) {
     if (check_in_ && check_in_->is_first_sign_of(from)) requester_.send(address, from, &*check_in_);
 }
 
+void StartupFencing::on_hint(NodeId node, const std::string& address) {
+    if (check_in_) requester_.send(address, node, &*check_in_);
+}
+
 void StartupFencing::on_join_response(Now now, const PeerEnvelope& envelope) {
     const auto response = decode_join_answer(envelope.payload);
     if (!response || (envelope.asked_by != 0 && envelope.asked_by != options_.start_nonce)) return;

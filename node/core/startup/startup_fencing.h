@@ -46,6 +46,8 @@ class StartupFencing final : public DiskMarkSource, public Part, public ProblemS
     void on_peer_message(Now now, const PeerEnvelope& envelope);
     // Another node has sent a join request from `address`.
     void on_join_request(NodeId from, const std::string& address);
+    // See AddressBoard.
+    void on_hint(NodeId node, const std::string& address);
     void on_join_response(Now now, const PeerEnvelope& envelope);
     void on_members_changed(Now now);
     // Checks whether fencing can go on. Call it when the voters change, and when copied votes arrive.

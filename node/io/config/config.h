@@ -41,6 +41,7 @@ struct NodeConfig {
     std::string own_address;  // found at the start, see OwnHost
     std::vector<HostPort> join;
     std::size_t bootstrap_expect = 0;
+    bool discovery = false;
     std::string name;  // default: the host's name
     std::vector<std::pair<std::string, std::string>> labels;
     LogLevel log_level = LogLevel::info;

@@ -398,6 +398,8 @@ const std::array kOptions{
     ConfigOption{"bootstrap_expect", "--bootstrap-expect", Kind::one, "N",
                  "the number of nodes in --join, which create a mesh once all of them run without one; 0: only join",
                  set_number<&N::bootstrap_expect, 0, limits::kMaxNodes>, show_number<&N::bootstrap_expect>},
+    ConfigOption{"discovery", "--discovery", Kind::one, "true|false",
+                 "whether a node without a majority looks for its mesh's members on its subnet", set_flag<&N::discovery>, show_flag<&N::discovery>},
     ConfigOption{"name", "--name", Kind::one, "NAME", "the node's name (default: the host's; fixed once it has a mesh)",
                  set_name, [](const N& c) { return in_quotes(c.name); }},
     ConfigOption{"labels", "--label", Kind::list, "KEY=VALUE",

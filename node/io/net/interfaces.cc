@@ -52,8 +52,9 @@ std::vector<InterfaceAddress> interface_addresses(bool with_ipv6) {
         const std::string text = ip_text(*each->ifa_addr);
         if (!is_ip_address(text) || text.starts_with("127.") || text == "::1" || text.starts_with("fe80:")) continue;
         const bool is_unplugged = (each->ifa_flags & IFF_RUNNING) == 0, is_lan = (each->ifa_flags & IFF_BROADCAST) != 0;
-        ranked.insert(
-            {{is_unplugged, text.starts_with("169.254."), is_v6, !is_lan}, {text, ip_text(*each->ifa_netmask)}});
+        const std::string mask = ip_text(*each->ifa_netmask);
+        ranked.insert({{is_unplugged, text.starts_with("169.254."), is_v6, !is_lan},
+                       {text, mask, is_lan && !is_v6 && mask != "255.255.255.255"}});
     }
     std::vector<InterfaceAddress> addresses;
     addresses.reserve(ranked.size());

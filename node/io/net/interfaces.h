@@ -10,6 +10,7 @@ namespace sedge::node {
 struct InterfaceAddress {
     std::string address;
     std::string netmask;
+    bool is_lan = false;  // it has a subnet with broadcasts
 };
 
 // Without loopback and IPv6 link-local addresses. IPv4 comes first, and a LAN before a modem or a tunnel.
