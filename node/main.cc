@@ -105,9 +105,10 @@ int run(const std::vector<std::string>& arguments) {
         invocation.output = done.ok() ? *done : "sedged: " + done.status().message + "\n";
         invocation.exit_status = done.ok() ? 0 : kFailure;
     }
-    if (invocation.action == Invocation::Action::probe) {
-        const Status status = probe_health(invocation.config);
-        invocation.output = status.ok() ? "serving\n" : "sedged: " + status.message + "\n";
+    if (const bool asks_ready = invocation.action == Invocation::Action::ready;
+        asks_ready || invocation.action == Invocation::Action::probe) {
+        const Status status = probe_health(invocation.config, asks_ready ? "/readyz" : "/healthz");
+        invocation.output = status.ok() ? (asks_ready ? "ready\n" : "serving\n") : "sedged: " + status.message + "\n";
         invocation.exit_status = status.ok() ? 0 : kFailure;
     }
     if (invocation.action != Invocation::Action::run) {

@@ -454,7 +454,8 @@ void Node::housekeeping(Now now) {
             if (auto files = diagnostics_.collect(text)) broker_->on_diagnostics(std::move(*files));
         }
         if (config_.http_policy.monitoring != gateway::HttpPolicy::Monitoring::guarded) metrics = std::vector<Metric>();
-        board_.publish({now.monotonic_ms, std::move(text), std::move(problems), is_stopping_, std::move(metrics)});
+        board_.publish({now.monotonic_ms, std::move(text), std::move(problems), is_stopping_, std::move(metrics),
+                        broker_->obstacle(now)});
     }
     trim_if_quiet(clients.bytes_received + clients.bytes_sent + peers.bytes_received + peers.bytes_sent,
                   now.monotonic_ms);

@@ -217,6 +217,8 @@ std::string Broker::member_at_stream_address() const { return parts_->stream.mem
 
 std::vector<HealthProblem> Broker::health(Now now) const { return parts_->reporter.problems(now); }
 
+std::string_view Broker::obstacle(Now now) const { return parts_->readiness.obstacle(now); }
+
 std::vector<HealthProblem> Broker::notes() const { return parts_->health_notes.all(); }
 
 LinkBoard& Broker::links() { return parts_->links.board(); }
@@ -228,8 +230,6 @@ AddressBoard& Broker::addresses() { return parts_->joins; }
 // --- Users ---
 
 std::optional<Principal> Broker::authenticate(const PublicKey& key) const { return parts_->users.authenticate(key); }
-
-std::optional<Login> Broker::find_login(std::string_view name) const { return parts_->users.find_login(name); }
 
 bool Broker::knows_users(Now now) const { return parts_->user_service.knows_users(now); }
 

@@ -110,6 +110,8 @@ class Broker {
     std::string member_at_stream_address() const;
     std::vector<Metric> metrics() const;
     std::vector<HealthProblem> health(Now now) const;
+    // Why this node could not store a device's message now; empty if it could.
+    std::string_view obstacle(Now now) const;
     // This node's notes: facts about its configuration that leave it healthy.
     std::vector<HealthProblem> notes() const;
     // The links that this node runs; see links/link_board.h.
@@ -122,15 +124,13 @@ class Broker {
     // --- Users, as this node knows them now ---
     // nullopt if the key is neither the admin's nor a user's.
     std::optional<Principal> authenticate(const PublicKey& key) const;
-    // For a password or a client certificate. The principal stays valid until the user is removed or gets a new password.
-    std::optional<Login> find_login(std::string_view name) const;
     // False for up to 3 s after the start: this node may have yet to learn that users were added or removed.
     bool knows_users(Now now) const;
     // False once the user has been removed or its key replaced. The core then rejects the principal's requests.
     bool is_valid(const Principal& principal) const;
     // False if the principal may use only some keys of the topic.
     bool allows(const Principal& principal, Operation operation, ResourceKind resource, std::string_view name) const;
-    // For their names, quotas and permitted keys.
+    // For their logins, names, quotas and permitted keys.
     const UserDirectory& users() const;
     struct Versions {
         // Changes whenever a user, a permission or a quota does. The shell then closes the connections of invalid principals.

@@ -16,6 +16,7 @@
 #include "node/core/health/limit_watch.h"
 #include "node/core/health/member_health.h"
 #include "node/core/health/partition_health.h"
+#include "node/core/health/readiness.h"
 #include "node/core/keys/key_settler.h"
 #include "node/core/keys/stray_keys.h"
 #include "node/core/log/compacted/compacted_copies.h"
@@ -216,6 +217,7 @@ struct Broker::Parts {
     MemberHealth member_health{options, cluster, notes, balancer};
     PartitionHealth partition_health{options, catalogue, cluster, directory, describer};
     LimitWatch limits{context, cluster, responder, users, appender, topics, group_log, links, key_indexes, events};
+    Readiness readiness{context, cluster, writes, directory, mqtt_rules, plain_sockets};
     ShellProblems shell_problems;
     HealthReporter reporter{options, writes, cluster};
     HealthNotes health_notes{options};

@@ -13,7 +13,7 @@
 namespace sedge::gateway {
 namespace {
 
-bool is_monitoring_path(std::string_view path) { return path == "/healthz" || path == "/metrics"; }
+bool is_monitoring_path(std::string_view path) { return path == "/healthz" || path == "/readyz" || path == "/metrics"; }
 
 HttpResponse text_response(int status, std::string text) { return {status, "text/plain", std::move(text)}; }
 
@@ -123,7 +123,9 @@ bool HttpSession::read_head() {
 void HttpSession::dispatch() {
     const std::string& path = head().path;
     const bool is_monitoring = is_monitoring_path(path) && policy_.monitoring != HttpPolicy::Monitoring::off;
-    if (is_monitoring && policy_.monitoring == HttpPolicy::Monitoring::open) return serve_monitoring();
+    // A load balancer has no login, and /readyz names nothing.
+    if (is_monitoring && (policy_.monitoring == HttpPolicy::Monitoring::open || path == "/readyz"))
+        return serve_monitoring();
     const bool is_api = path.starts_with("/api/");
     const bool is_console = path == "/" || path.starts_with("/console/");
     if (!is_monitoring && (is_api || is_console) && policy_.api == HttpPolicy::Api::off) {

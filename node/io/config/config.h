@@ -76,7 +76,7 @@ struct NodeConfig {
 
 // What to do with a command line.
 struct Invocation {
-    enum class Action { run, check, probe, new_identity, exit };
+    enum class Action { run, check, probe, ready, new_identity, exit };
     Action action = Action::run;
     int exit_status = 0;      // of `exit`
     std::string output;       // of `check` and `exit`: for stdout if the exit status is 0, else for stderr

@@ -34,6 +34,15 @@ gateway::HttpResponse health_answer(const Snapshot* snapshot, std::uint64_t now_
     return {status, "application/json", body.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + "\n"};
 }
 
+gateway::HttpResponse readiness_answer(const Snapshot* snapshot, std::uint64_t now_ms) {
+    constexpr std::uint64_t kOutdatedMs = 4'000;
+    const std::string_view obstacle = snapshot == nullptr ? "the node is starting"
+                                      : snapshot->stopping ? "the node is stopping"
+                                      : now_ms > snapshot->made_at_ms + kOutdatedMs ? "the node's event loop is stuck" : snapshot->obstacle;
+    if (obstacle.empty()) return {200, "text/plain", "ready\n"};
+    return {503, "text/plain", "not ready: " + std::string(obstacle) + "\n"};
+}
+
 }  // namespace
 
 void SnapshotBoard::publish(Snapshot snapshot) {
@@ -50,6 +59,7 @@ std::shared_ptr<const Snapshot> SnapshotBoard::current() const {
 gateway::HttpResponse SnapshotBoard::answer(std::string_view path, std::uint64_t now_ms, const Viewer& viewer) const {
     const auto snapshot = current();
     if (path == "/healthz") return health_answer(snapshot.get(), now_ms, viewer);
+    if (path == "/readyz") return readiness_answer(snapshot.get(), now_ms);
     if (path == "/metrics") {
         if (snapshot == nullptr) return {503, "text/plain", "starting\n"};
         return {200, "text/plain; version=0.0.4; charset=utf-8",

@@ -21,6 +21,7 @@ struct Snapshot {
     std::vector<HealthProblem> problems;
     bool stopping = false;
     std::vector<Metric> series{};  // of the text; only where users with limited permissions ask for it
+    std::string_view obstacle{};   // see Broker::obstacle()
 };
 
 class SnapshotBoard {
@@ -29,7 +30,8 @@ class SnapshotBoard {
     static constexpr std::uint64_t kStuckAfterMs = 10'000;
 
     void publish(Snapshot snapshot);
-    // /healthz: 200 with status ok or degraded (and why), 503 while starting, stopping or stuck. /metrics. Any thread.
+    // /healthz: 200 with status ok or degraded (and why), 503 while starting, stopping or stuck.
+    // /readyz and /metrics. Any thread.
     gateway::HttpResponse answer(std::string_view path, std::uint64_t now_ms, const Viewer& viewer = {true}) const;
     // Why the event loop would not take a request now. Any thread.
     Status check_serving(std::uint64_t now_ms) const;

@@ -36,7 +36,7 @@ void ThreadedPort::run_on_loop(std::function<void()> task) {
 
 void ThreadedPort::find_login(std::string user, std::function<void(const Result<std::optional<Login>>&)> done) {
     run_on_loop([this, user = std::move(user), done = std::move(done)] {
-        Result<std::optional<Login>> login = broker_->find_login(user);
+        Result<std::optional<Login>> login = broker_->users().find_login(user);
         if (user != kAdminName && !broker_->knows_users(now_)) {
             login = Status{ErrorCode::not_leader, "the node may not know all users yet; try again"};
         }

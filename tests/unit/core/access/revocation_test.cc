@@ -7,7 +7,7 @@ namespace {
 struct RevokingMesh : SecuredMesh {
     RevokingMesh() : SecuredMesh(3) { pass(3'000); }
     std::uint64_t revoked_until(std::size_t at, std::string_view name) {
-        return broker(at).find_login(name).value_or(Login{}).revoked_until_ms;
+        return broker(at).users().find_login(name).value_or(Login{}).revoked_until_ms;
     }
     std::uint64_t revoke(const RevokeUserRequest& request) {
         return body_of<RevocationsResponse>(ask_as(kAdminPrincipal, 0, request)).revocations.at(0).until_ms;
@@ -19,7 +19,7 @@ struct RevokingMesh : SecuredMesh {
 TEST_CASE("one request voids a user's key, logins and certificates, and keeps its permissions") {
     RevokingMesh mesh;
     const Principal by_key = mesh.add_user("press", {{Operation::write, ResourceKind::topic, "t"}});
-    const Principal by_certificate = mesh.broker(1).find_login("press")->principal;
+    const Principal by_certificate = mesh.broker(1).users().find_login("press")->principal;
     const std::uint64_t before_ms = mesh.now.wall_ms;
     const std::uint64_t until_ms = mesh.revoke({"press"});
     mesh.pass(100);
@@ -28,12 +28,12 @@ TEST_CASE("one request voids a user's key, logins and certificates, and keeps it
     CHECK_FALSE(mesh.broker(1).is_valid(by_certificate));
     CHECK(mesh.revoked_until(1, "press") == until_ms);
     CHECK(mesh.users_at(1).at(0).permissions.size() == 1);
-    CHECK(mesh.broker(1).is_valid(mesh.broker(1).find_login("press")->principal));
+    CHECK(mesh.broker(1).is_valid(mesh.broker(1).users().find_login("press")->principal));
 }
 
 TEST_CASE("revoking the admin's certificates leaves its key valid") {
     RevokingMesh mesh;
-    const Principal by_certificate = mesh.broker(2).find_login(kAdminName)->principal;
+    const Principal by_certificate = mesh.broker(2).users().find_login(kAdminName)->principal;
     REQUIRE(mesh.broker(2).is_valid(by_certificate));
     const std::uint64_t until_ms = mesh.revoke({kAdminName});
     mesh.pass(100);
