@@ -36,6 +36,7 @@
 #include "schema/origin_history.h"
 #include "schema/record_filter.h"
 #include "schema/revocations.h"
+#include "schema/sites.h"
 #include "schema/status.h"
 #include "schema/transactions.h"
 #include "schema/zmq_entries.h"
@@ -236,7 +237,8 @@ using RequestBody =
                  OriginHistoryRequest, AddMqttRuleRequest, RemoveMqttRuleRequest, ListMqttRulesRequest, GetKeyRequest,
                  CreateInvitationRequest, DeleteInvitationRequest, ListInvitationsRequest, EnrolRequest, FindMqttTopicRequest,
                  ReadMqttRetainedRequest, NoteLinkRequest, WatchTopicsRequest, DigestKeysRequest, AddZmqEntryRequest,
-                 RemoveZmqEntryRequest, ListZmqEntriesRequest>;
+                 RemoveZmqEntryRequest, ListZmqEntriesRequest, ReportSiteRequest, ExpectSitesRequest, ForgetSiteRequest,
+                 ListSitesRequest>;
 
 struct Request {
     std::uint64_t correlation_id = 0;

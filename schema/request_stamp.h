@@ -48,6 +48,8 @@ struct RequestStamp {
     bool skips_sync = false;
     // Of a write that its gateway has gathered itself: how long it may still wait, in place of its topic's `linger`.
     std::optional<std::uint16_t> linger_ms{};
+    // The sender is a link of this mesh, and so no site. It is not forwarded.
+    bool is_own_link = false;
 
     bool is_ordered() const { return connection != 0; }
     bool operator==(const RequestStamp&) const = default;

@@ -28,6 +28,7 @@
 #include "schema/origin_cursors.h"
 #include "schema/origin_history.h"
 #include "schema/revocations.h"
+#include "schema/sites.h"
 #include "schema/status.h"
 #include "schema/transactions.h"
 #include "schema/zmq_entries.h"
@@ -241,7 +242,7 @@ using ResponseBody = std::variant<HelloResponse, MetadataResponse, TopicResponse
                                   JoinGroupResponse, SyncGroupResponse, LinkResponse, ListLinksResponse, OriginCursorsResponse,
                                   RevocationsResponse, OriginHistoryResponse, MqttRulesResponse, GetKeyResponse, InvitationsResponse,
                                   FindMqttTopicResponse, MqttRetainedResponse, WatchTopicsResponse, DigestKeysResponse,
-                                  ZmqEntriesResponse>;
+                                  ZmqEntriesResponse, ReportSiteResponse, SitesResponse>;
 
 struct Response {
     std::uint64_t correlation_id = 0;

@@ -67,6 +67,7 @@ std::vector<Metric> Broker::metrics() const {
     add_topic_bytes(p.catalogue, out);
     p.monitor.add_lag_metrics(out);
     p.links.add_metrics(out);
+    p.sites.add_metrics(out);
     p.limits.add_metrics(out);
     p.add_mesh_metrics(out);
     return out;

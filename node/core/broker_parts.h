@@ -66,10 +66,12 @@ struct Broker::Parts {
         applier.add_listener(links.deletions());
         retention.connect(links.holds());
         compactor.connect(links.holds(), tombstones);
+        limits.connect(sites);
         reporter.connect({&integrity,     &reclaimer,  &compactor,        &retention,    &shell_problems,
                           &topics,        &voters,     &fencing,          &incarnations, &replicas.elections(),
                           &member_health, &replicas,   &partition_health, &balancer,     &groups,
-                          &links,         &mqtt_rules, &plain_sockets,    &stream,       &limits});
+                          &links,         &mqtt_rules, &plain_sockets,    &stream,       &limits,
+                          &sites});
     }
     // The parts refer to each other.
     Parts(const Parts&) = delete;
@@ -208,6 +210,7 @@ struct Broker::Parts {
     KeyDigests digests{options, responder, authorizer, own_requests};
     Invitations invitations{context, responder, writes,       cluster,
                             voters,  users,     user_service, {mqtt_rules, links.directory(), own_requests}};
+    Sites sites{context, responder, writes, cluster, voters, users, forwarder, events};
 
     // --- Plain ZeroMQ sockets ---
     ZmqEntries plain_sockets{context, responder, writes, cluster, voters, voter_lookups, forwarder};
@@ -227,15 +230,15 @@ struct Broker::Parts {
     // --- Dispatch ---
     RegisterDispatcher register_updates{cluster,
                                         {fencing, replicas, applier, user_applier, revocations, balancer, stale_topics,
-                                         quorum, links, mqtt_rules, invitations, plain_sockets}};
+                                         quorum, links, mqtt_rules, invitations, plain_sockets, sites}};
     RequestDispatcher requests{
-        context, responder, authorizer, client_facts, router, {recovery,     topics,        moves,        produce,
-                                                               fetch,        metadata,      groups,       health,
-                                                               user_service, diagnostics,   balancer,     quorum,
-                                                               purges,       compactions,   produce_many, fetch_many,
-                                                               links,        mqtt_rules,    get_key,      invitations,
-                                                               write_fences, mqtt_messages, watches,      digests,
-                                                               plain_sockets}};
+        context, responder, authorizer, client_facts, router, {recovery,      topics,        moves,        produce,
+                                                               fetch,         metadata,      groups,       health,
+                                                               user_service,  diagnostics,   balancer,     quorum,
+                                                               purges,        compactions,   produce_many, fetch_many,
+                                                               links,         mqtt_rules,    get_key,      invitations,
+                                                               write_fences,  mqtt_messages, watches,      digests,
+                                                               plain_sockets, sites}};
     PeerDispatcher peer_messages{context,
                                  notes,
                                  cluster,
@@ -252,7 +255,8 @@ struct Broker::Parts {
         &balancer,     &links,          &health,        &integrity,    &monitor,     &limits,        &fetch,
         &fetch_many,   &retention,      &purges,        &compactor,    &compactions, &reclaimer,     &mqtt_rules,
         &key_indexes,  &key_conditions, &key_lookups,   &key_settler,  &link_cycles, &voter_lookups, &get_key,
-        &tombstones,   &invitations,    &stray_keys,    &own_requests, &watches,     &plain_sockets, &produce};
+        &tombstones,   &invitations,    &stray_keys,    &own_requests, &watches,     &plain_sockets, &produce,
+        &sites};
 };
 
 }  // namespace sedge::node

@@ -8,6 +8,7 @@
 #include "schema/codec/mesh_messages.h"
 #include "schema/codec/mqtt_messages.h"
 #include "schema/codec/record_messages.h"
+#include "schema/codec/site_messages.h"
 #include "schema/codec/topic_messages.h"
 #include "schema/codec/transaction_messages.h"
 #include "schema/codec/user_messages.h"
@@ -28,8 +29,9 @@ constexpr ApiTable joined_apis(const std::array<Api, Sizes>&... families) {
 }
 
 // In the order of RequestBody.
-inline constexpr ApiTable kApis = joined_apis(kGroupApis, kInvitationApis, kKeyApis, kLinkApis, kMeshApis, kMqttApis,
-                                              kRecordApis, kTopicApis, kTransactionApis, kUserApis, kZmqApis);
+inline constexpr ApiTable kApis =
+    joined_apis(kGroupApis, kInvitationApis, kKeyApis, kLinkApis, kMeshApis, kMqttApis, kRecordApis, kSiteApis,
+                kTopicApis, kTransactionApis, kUserApis, kZmqApis);
 static_assert(std::ranges::count(kApis, std::string_view(), &Api::name) == 0, "every request needs one row");
 
 inline void write_message(MsgpackWriter& writer, const ErrorResponse& error) {

@@ -52,8 +52,8 @@ class MissingPermission {
     }
     Missing operator()(const OriginHistoryRequest& request) const { return on_topic(Operation::write, request.topic); }
     // A link's status, a rule and a plain socket name topics, and a link's patterns may match any.
-    Missing operator()(
-        const OneOf<ListLinksRequest, ListMqttRulesRequest, ListZmqEntriesRequest> auto& /*request*/) const {
+    Missing operator()(const OneOf<ListLinksRequest, ListMqttRulesRequest, ListZmqEntriesRequest,
+                                   ListSitesRequest> auto& /*request*/) const {
         return on_topic(std::nullopt, kEveryTopic);
     }
 
@@ -102,9 +102,10 @@ class MissingPermission {
     }
 
     // The responses to these show only what the sender may see.
-    Missing operator()(const OneOf<HelloRequest, MetadataRequest, ClusterInfoRequest, ClusterHealthRequest,
-                                   ListGroupsRequest, ListMovesRequest, ListTransactionsRequest, FindMqttTopicRequest,
-                                   ReadMqttRetainedRequest, WatchTopicsRequest> auto& /*request*/) const {
+    Missing operator()(
+        const OneOf<HelloRequest, MetadataRequest, ClusterInfoRequest, ClusterHealthRequest, ListGroupsRequest,
+                    ListMovesRequest, ListTransactionsRequest, FindMqttTopicRequest, ReadMqttRetainedRequest,
+                    WatchTopicsRequest, ReportSiteRequest> auto& /*request*/) const {
         return std::nullopt;
     }
 
@@ -165,7 +166,8 @@ bool Authorizer::admit_by_rule(const ConnectionId& from, const Request& request)
                 return refuse(from, request, needs_admin(principal));
             } else if constexpr (OneOf<Body, ForceQuorumRequest, DiagnosticsRequest, CreateLinkRequest,
                                        AlterLinkRequest, DeleteLinkRequest, NoteLinkRequest, AddMqttRuleRequest,
-                                       RemoveMqttRuleRequest, AddZmqEntryRequest, RemoveZmqEntryRequest>) {
+                                       RemoveMqttRuleRequest, AddZmqEntryRequest, RemoveZmqEntryRequest,
+                                       ExpectSitesRequest, ForgetSiteRequest>) {
                 // The node that forwards a request for diagnostics has authorized it.
                 if (std::is_same_v<Body, DiagnosticsRequest> && !from.is_client()) return true;
                 return refuse(from, request, needs_admin_for(api_name(request.body)));

@@ -124,6 +124,10 @@ inline constexpr std::array kRows{
     HealthRow{"link_cursor_forgotten", Severity::notice, Witness::mesh, Names::any_topic, false, kFeatureLevel3},
     HealthRow{"link_dead_letters", Severity::notice, Witness::mesh, Names::any_topic, false, kFeatureLevel3},
     HealthRow{"link_secret_unsealed", Severity::notice, Witness::mesh, Names::any_topic},
+    // A hub's sites
+    HealthRow{"site_silent", Severity::problem, Witness::mesh, Names::any_topic},
+    HealthRow{"site_away", Severity::notice, Witness::mesh, Names::any_topic, false, kFeatureLevel4},
+    HealthRow{"site_unhealthy", Severity::notice, Witness::mesh, Names::any_topic, false, kFeatureLevel4},
     // The list itself
     HealthRow{"more_problems", Severity::notice, Witness::node, Names::nothing},
     HealthRow{"hidden_problems", Severity::problem, Witness::node, Names::nothing},

@@ -30,6 +30,8 @@ constexpr std::array kLimitRows{
     LimitRow{LimitId::links, "links", kOfMesh, "links", "delete links (sedge link delete)"},
     LimitRow{LimitId::link_bytes, "link_bytes", kOfMesh, "bytes for the definitions of links",
              "use patterns with '*', or delete links"},
+    LimitRow{LimitId::sites, "sites", kOfMesh, "sites",
+             "forget those that are gone (sedge site forget), or raise --segment-bytes on all nodes to 16MB"},
     LimitRow{LimitId::groups, "groups", kOfMesh, "consumer groups", kDeleteGroups},
     LimitRow{LimitId::group_offsets, "group_offsets", kOfMesh, "committed offsets of groups", kDeleteGroups},
     LimitRow{LimitId::group_metadata, "group_metadata", kOfMesh, "bytes for the metadata of groups' offsets",

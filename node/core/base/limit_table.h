@@ -22,6 +22,7 @@ enum class LimitId : std::uint8_t {
     user_permissions,
     links,
     link_bytes,
+    sites,
     groups,
     group_offsets,
     group_metadata,

@@ -5,7 +5,8 @@
 
 namespace sedge::node {
 
-void RegisterEditor::propose(Now now, const ConnectionId& from, std::uint64_t correlation_id, Edit edit, Done done) {
+void RegisterEditor::propose(Now now, const ConnectionId& from, std::uint64_t correlation_id, Edit edit, Done done,
+                             std::string_view shard) {
     const std::string subject(subject_);
     Status status = cluster_.check_level_3("store " + subject);
     if (!cluster_.has_majority(now))
@@ -24,7 +25,7 @@ void RegisterEditor::propose(Now now, const ConnectionId& from, std::uint64_t co
         return std::move(next).value();
     };
     cluster_.change_register(
-        now, RegisterKey(key_), std::move(change),
+        now, RegisterKey(shard.empty() ? key_ : shard), std::move(change),
         [this, proposal](Now later, const RegisterValue&) {
             if (!proposal->is_over) finish(later, proposal);
         },

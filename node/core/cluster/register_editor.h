@@ -30,8 +30,10 @@ class RegisterEditor {
                    std::string_view subject)
         : responder_(responder), cluster_(cluster), voters_(voters), key_(key), subject_(subject) {}
 
-    // Rejects the request itself if the edit fails.
-    void propose(Now now, const ConnectionId& from, std::uint64_t correlation_id, Edit edit, Done done);
+    // Rejects the request itself if the edit fails. `shard` is the key, for content that is spread over several
+    // registers.
+    void propose(Now now, const ConnectionId& from, std::uint64_t correlation_id, Edit edit, Done done,
+                 std::string_view shard = {});
     void on_tick(Now now);
     std::uint64_t next_tick_ms() const { return proposals_.empty() ? UINT64_MAX : proposals_.front()->deadline_ms; }
 

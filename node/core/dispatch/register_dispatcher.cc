@@ -38,6 +38,8 @@ void RegisterDispatcher::apply_updates(Now now) {
             to_.invitations.on_register(now, value);
         } else if (key == kZmqEntriesKey) {
             to_.plain_sockets.on_register(now, value);
+        } else if (const auto shard = site_shard_of_key(key)) {
+            to_.sites.on_register(*shard, value);
         } else if (key == kVotersKey) {
             to_.stale.on_voters(now);
             if (to_.quorum.on_voters(now)) {  // the stored users, links and rules must be confirmed again
@@ -47,6 +49,7 @@ void RegisterDispatcher::apply_updates(Now now) {
                 to_.mqtt_rules.load(now);
                 to_.invitations.load(now);
                 to_.plain_sockets.load(now);
+                to_.sites.load(now);
             }
             to_.fencing.review(now);
         }

@@ -10,6 +10,7 @@
 #include "node/core/plain_sockets/zmq_entries.h"
 #include "node/core/replication/replica_manager.h"
 #include "node/core/requests/quorum_service.h"
+#include "node/core/sites/sites.h"
 #include "node/core/startup/startup_fencing.h"
 #include "node/core/topics/mqtt_rules.h"
 #include "node/core/topics/stale_topics.h"
@@ -31,6 +32,7 @@ struct RegisterReceivers {
     MqttRules& mqtt_rules;
     Invitations& invitations;
     ZmqEntries& plain_sockets;
+    Sites& sites;
 };
 
 class RegisterDispatcher {

@@ -21,6 +21,7 @@ void RequestDispatcher::on_request(Now now, const ConnectionId& from, InboundMes
     auto decoded = decode_request(message.bytes(0));
     if (const auto* error = std::get_if<RequestError>(&decoded)) return reject_undecodable(from, *error);
     auto& request = std::get<Request>(decoded);
+    to_.sites.on_any_request(now, from, request.body);
     // This comes first, because a forwarded request does not carry the principal.
     if (!authorizer_.admit(from, request, message)) return;
     if (from.stamp.expires_ms != 0 && now.monotonic_ms > from.stamp.expires_ms) {
@@ -99,6 +100,9 @@ auto RequestDispatcher::link_handlers(const Now& now, const ConnectionId& from, 
         },
         [&](const ListLinksRequest& body) {
             if (admit_other(from, id)) to_.links.survey().on_list(now, from, id, body);
+        },
+        [&](const OneOf<ReportSiteRequest, ExpectSitesRequest, ForgetSiteRequest, ListSitesRequest> auto& body) {
+            if (admit_admin(from, id)) to_.sites.on_request(now, from, id, body);
         },
         [&](const DigestKeysRequest& body) {
             if (admit_other(from, id)) to_.digests.on_request(now, from, id, body);

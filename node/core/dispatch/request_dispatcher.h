@@ -30,6 +30,7 @@
 #include "node/core/requests/produce_service.h"
 #include "node/core/requests/quorum_service.h"
 #include "node/core/requests/request_router.h"
+#include "node/core/sites/sites.h"
 #include "node/core/topics/purge_service.h"
 #include "node/core/topics/topic_manager.h"
 
@@ -62,6 +63,7 @@ struct RequestReceivers {
     TopicWatches& watches;
     KeyDigests& digests;
     ZmqEntries& plain_sockets;
+    Sites& sites;
 };
 
 class RequestDispatcher {

@@ -68,6 +68,7 @@ void LimitWatch::add_mesh_uses(std::vector<LimitUse>& out) const {
     }
     out.push_back(std::move(permissions));
     links_.add_limit_uses(out);
+    out.push_back(sites_->limit_use());
 }
 
 void LimitWatch::add_group_uses(std::vector<LimitUse>& out) const {

@@ -16,6 +16,7 @@
 #include "node/core/health/event_log.h"
 #include "node/core/keys/key_indexes.h"
 #include "node/core/links/links.h"
+#include "node/core/sites/sites.h"
 #include "node/core/topics/topic_manager.h"
 
 namespace sedge::node {
@@ -30,6 +31,7 @@ class LimitWatch final : public Part, public ProblemSource {
     LimitWatch(const CoreContext& context, const Cluster& cluster, const Responder& responder,
                const UserDirectory& users, const LogAppender& appender, const TopicManager& topics,
                const GroupLog& groups, const Links& links, const KeyIndexes& keys, EventLog& events);
+    void connect(const Sites& sites) { sites_ = &sites; }
 
     // Replaces the uses that only the shell knows, such as those of connections.
     void on_shell_uses(Now now, std::vector<LimitUse> uses);
@@ -65,6 +67,7 @@ class LimitWatch final : public Part, public ProblemSource {
     const Links& links_;
     const KeyIndexes& keys_;
     EventLog& events_;
+    const Sites* sites_ = nullptr;
 
     std::vector<LimitUse> of_shell_;
     std::map<LimitId, Rejection> rejections_;  // the latest of each limit

@@ -156,6 +156,7 @@ bool LinkPort::receive(Request& request) {
     message_.assign(channel_.take_request());
     request.from.id.assign(1, 'l');
     request.from.principal = {Principal::Kind::admin};  // a pull creates topics
+    request.from.stamp.is_own_link = true;
     request.message = &message_;
     request.bytes = message_.size_bytes();
     return true;

@@ -1,0 +1,219 @@
+#include "node/core/sites/site_table.h"
+
+#include <algorithm>
+#include <cassert>
+#include <utility>
+
+#include "schema/topics/topic_pattern.h"
+
+namespace sedge::node {
+namespace {
+
+// A site that nobody expects is silent after three of its intervals, and no sooner than this.
+constexpr std::uint64_t kLeastUsualSilenceMs = 90'000;
+constexpr std::uint64_t kMsPerReport = 250, kReportBurstMs = 2 * 64 * kMsPerReport;  // two for each possible link
+// Clocks run at different rates, so a hearing that returns through another node may seem a little later.
+constexpr std::int64_t kSameHearingMs = 50;
+
+std::uint64_t usual_silence_ms(const SiteInfo& site) {
+    return std::max(3 * site.report.interval_ms, kLeastUsualSilenceMs);
+}
+
+std::optional<std::int64_t> time_before(std::uint64_t now_ms, std::optional<std::uint64_t> age_ms) {
+    if (!age_ms) return std::nullopt;
+    return static_cast<std::int64_t>(now_ms) -
+           static_cast<std::int64_t>(std::min<std::uint64_t>(*age_ms, INT64_MAX / 2));
+}
+
+std::optional<std::uint64_t> age_at(Now now, std::optional<std::int64_t> time_ms) {
+    return time_ms ? std::optional(now.monotonic_ms - static_cast<std::uint64_t>(*time_ms)) : std::nullopt;
+}
+
+// A box that replaces another has a new mesh id. Only two meshes that share a user take turns.
+void set_site_report(SiteInfo& site, SiteReport report) {
+    if (!site.report.mesh_id.empty() && report.mesh_id != site.report.mesh_id) {
+        site.is_shared = site.is_shared || report.mesh_id == site.former_mesh;
+        site.former_mesh = site.report.mesh_id;
+    }
+    site.report = std::move(report);
+}
+
+}  // namespace
+
+// --- From the sites ---
+
+bool SiteTable::add(const std::string& name, std::string_view mesh_id) {
+    assert(!rows_.contains(name));
+    const std::size_t shard = site_shard_of(name);
+    const auto neighbours =
+        std::ranges::count_if(rows_, [shard](const auto& each) { return each.second.shard == shard; });
+    if (std::cmp_greater_equal(neighbours, kMaxPerSiteShard)) return false;
+    rows_.emplace(name, Row{{.name = name, .report = {std::string(mesh_id)}, .within_ms = within_ms(name)}, shard});
+    return true;
+}
+
+bool SiteTable::hear(Now now, std::string_view name) {
+    const auto found = rows_.find(name);
+    if (found == rows_.end()) return false;
+    Row& row = found->second;
+    row.heard_at_ms = static_cast<std::int64_t>(now.monotonic_ms);
+    row.info.heard_ms = std::max<std::uint64_t>(now.wall_ms, 1);
+    row.info.silent_ms = 0;
+    row.version = ++version_;
+    return true;
+}
+
+bool SiteTable::take_report(Now now, const std::string& name, SiteReport report) {
+    Row& row = rows_.at(name);
+    if (row.paced_until_ms > now.monotonic_ms + kReportBurstMs) return false;
+    row.paced_until_ms = std::max(row.paced_until_ms, now.monotonic_ms) + kMsPerReport;
+    set_site_report(row.info, std::move(report));
+    row.reported_at_ms = static_cast<std::int64_t>(now.monotonic_ms);
+    return hear(now, name);
+}
+
+void SiteTable::listen(std::uint64_t passed_ms) {
+    for (auto& [name, row] : rows_) row.info.silent_ms += passed_ms;
+}
+
+// --- Between the hub's nodes ---
+
+std::vector<SiteInfo> SiteTable::heard_after(Now now, std::uint64_t version) const {
+    std::vector<SiteInfo> sites;
+    for (const auto& [name, row] : rows_) {
+        if (row.version <= version) continue;
+        SiteInfo& site = sites.emplace_back(row.info);
+        site.heard_age_ms = age_at(now, row.heard_at_ms);
+        site.report_age_ms = age_at(now, row.reported_at_ms);
+    }
+    return sites;
+}
+
+bool SiteTable::merge(std::uint64_t asked_ms, const SiteInfo& theirs) {
+    const auto found = rows_.find(theirs.name);
+    if (found == rows_.end()) return false;
+    Row& row = found->second;
+    const auto heard_at_ms = time_before(asked_ms, theirs.heard_age_ms);
+    const auto reported_at_ms = time_before(asked_ms, theirs.report_age_ms);
+    if (heard_at_ms && *heard_at_ms - kSameHearingMs > row.heard_at_ms) {
+        row.heard_at_ms = heard_at_ms;
+        row.info.heard_ms = theirs.heard_ms;
+        row.info.silent_ms = theirs.silent_ms;
+        row.version = ++version_;
+    } else if (!row.heard_at_ms) {
+        row.info.silent_ms = std::max(row.info.silent_ms, theirs.silent_ms);
+    }
+    if (reported_at_ms > row.reported_at_ms) {
+        if (theirs.report != row.info.report) row.version = ++version_;
+        row.reported_at_ms = reported_at_ms;
+        set_site_report(row.info, theirs.report);
+        row.info.is_shared = row.info.is_shared || theirs.is_shared;
+    }
+    return true;
+}
+
+// --- The registers ---
+
+void SiteTable::apply(std::size_t shard, const SiteShard& value) {
+    const Times former_patterns = patterns_;
+    for (Times* times : {&names_, &patterns_})
+        std::erase_if(*times, [shard](const auto& each) { return site_shard_of(each.first) == shard; });
+    for (const auto& [pattern, within] : value.expectations)
+        (is_topic_pattern(pattern) ? patterns_ : names_)[pattern] = within;
+    std::erase_if(rows_, [&](const auto& each) {
+        return each.second.shard == shard && each.second.stored &&
+               std::ranges::count(value.sites, each.first, &SiteInfo::name) == 0;
+    });
+    for (const SiteInfo& site : value.sites) {
+        const auto [found, is_new] = rows_.try_emplace(site.name, Row{site, shard});
+        Row& row = found->second;
+        if (is_new) row.version = ++version_;
+        if (!row.heard_at_ms && row.stored != site) row.info = site;
+        row.stored = site;
+    }
+    const bool concerns_all = patterns_ != former_patterns;
+    for (auto& [name, row] : rows_) {
+        if (concerns_all || row.shard == shard) row.info.within_ms = within_ms(name);
+    }
+}
+
+// A usual silence is stored as none, since the request that ends it causes no write.
+SiteInfo SiteTable::stored_form(SiteInfo site) {
+    site.is_silent = is_silent(site);
+    if (!site.is_silent && site.silent_ms <= usual_silence_ms(site)) site.silent_ms = 0;
+    site.within_ms = 0;
+    return site;
+}
+
+std::set<std::size_t> SiteTable::shards_with(Unstored unstored) const {
+    std::set<std::size_t> shards;
+    for (const auto& [name, row] : rows_) {
+        const SiteInfo& site = row.info;
+        const bool is_overdue = is_silent(site) || site.silent_ms > usual_silence_ms(site);
+        const bool has_new_state =
+            row.stored && (row.stored->is_silent != is_silent(site) || (row.stored->silent_ms != 0) != is_overdue);
+        if (!row.stored || (unstored >= Unstored::states && has_new_state) ||
+            (unstored == Unstored::all && row.stored != stored_form(site)))
+            shards.insert(row.shard);
+    }
+    return shards;
+}
+
+void SiteTable::store_into(std::size_t shard, SiteShard& value) const {
+    for (const auto& [name, row] : rows_) {
+        if (row.shard != shard) continue;
+        const auto stored = std::ranges::find(value.sites, name, &SiteInfo::name);
+        if (stored != value.sites.end()) {
+            *stored = stored_form(row.info);
+        } else if (!row.stored && value.sites.size() < kMaxPerSiteShard) {
+            value.sites.push_back(stored_form(row.info));
+        }
+    }
+}
+
+// --- For people ---
+
+// A name goes before the patterns, and a longer pattern before a shorter one.
+std::uint64_t SiteTable::within_ms(std::string_view name) const {
+    if (const auto exact = names_.find(name); exact != names_.end()) return exact->second;
+    const Times::value_type* best = nullptr;
+    for (const auto& each : patterns_) {
+        if ((best == nullptr || each.first.size() > best->first.size()) && subscription_matches(each.first, name))
+            best = &each;
+    }
+    return best == nullptr ? 0 : best->second;
+}
+
+bool SiteTable::is_silent(const SiteInfo& site) {
+    return site.silent_ms > (site.within_ms != 0 ? site.within_ms : usual_silence_ms(site));
+}
+
+std::vector<SiteExpectation> SiteTable::expectations() const {
+    std::vector<SiteExpectation> all;
+    for (const Times* times : {&patterns_, &names_}) {
+        for (const auto& [pattern, within] : *times) all.push_back({pattern, within});
+    }
+    return all;
+}
+
+std::vector<SiteInfo> SiteTable::list(Now now) const {
+    std::vector<SiteInfo> sites;
+    sites.reserve(rows_.size());
+    for (const auto& [name, row] : rows_) {
+        SiteInfo& site = sites.emplace_back(row.info);
+        if (const auto age_ms = age_at(now, row.heard_at_ms)) {
+            site.heard_ms = *age_ms < now.wall_ms ? now.wall_ms - *age_ms : 1;
+            site.silent_ms = std::min(site.silent_ms, *age_ms);
+        }
+        site.is_silent = is_silent(site);
+        site.report.complete_until_ms = site.is_shared ? 0 : std::min(site.report.complete_until_ms, site.heard_ms);
+        if (site.is_shared) site.report.problems.emplace_back("shared_user");
+    }
+    for (const auto& [name, within] : names_) {
+        if (!rows_.contains(name)) sites.push_back({.name = name, .within_ms = within, .is_silent = true});
+    }
+    if (sites.size() > rows_.size()) std::ranges::sort(sites, {}, &SiteInfo::name);
+    return sites;
+}
+
+}  // namespace sedge::node

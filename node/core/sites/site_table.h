@@ -1,0 +1,81 @@
+// What one node of a hub knows of the sites (docs/design/sites.md). Pure.
+//
+// Invariants:
+//  - A site's silence grows only by listen(), so the hub's own outages add nothing to it.
+//  - The latest hearing wins, whichever node tells of it and in whatever order.
+//  - Only a request of the site or a register adds a site, so no node brings back a forgotten one.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/core/base/effects.h"
+#include "node/core/sites/site_register.h"
+
+namespace sedge::node {
+
+class SiteTable {
+  public:
+    enum class Unstored : std::uint8_t {
+        sites,   // that no register has yet
+        states,  // and those that have fallen silent or returned
+        all,
+    };
+
+    // --- From the sites ---
+    // False if the name's register is full.
+    bool add(const std::string& name, std::string_view mesh_id);
+    // False if the site is unknown.
+    bool hear(Now now, std::string_view name);
+    // Requires the site. False if it reports too often.
+    bool take_report(Now now, const std::string& name, SiteReport report);
+    void listen(std::uint64_t passed_ms);
+
+    // --- Between the hub's nodes ---
+    std::uint64_t version() const { return version_; }
+    std::vector<SiteInfo> heard_after(Now now, std::uint64_t version) const;
+    // `asked_ms`: when the request left, so that no delay makes a site seem heard later. False if the site is unknown.
+    bool merge(std::uint64_t asked_ms, const SiteInfo& theirs);
+
+    // --- The registers ---
+    void apply(std::size_t shard, const SiteShard& value);
+    std::set<std::size_t> shards_with(Unstored unstored) const;
+    void store_into(std::size_t shard, SiteShard& value) const;
+    bool erase(const std::string& name) { return rows_.erase(name) != 0; }
+
+    // --- For people ---
+    std::size_t size() const { return rows_.size(); }
+    bool empty() const { return rows_.empty() && names_.empty(); }
+    bool expects_exactly(std::string_view name) const { return names_.contains(name); }
+    std::vector<SiteExpectation> expectations() const;
+    // With the expected names that were never heard.
+    std::vector<SiteInfo> list(Now now) const;
+
+  private:
+    using Times = std::map<std::string, std::uint64_t, std::less<>>;
+    struct Row {
+        SiteInfo info;
+        std::size_t shard = 0;
+        // Monotonic, and negative for a time before this machine's boot.
+        std::optional<std::int64_t> heard_at_ms{}, reported_at_ms{};
+        std::optional<SiteInfo> stored{};
+        std::uint64_t version = 0;
+        std::uint64_t paced_until_ms = 0;
+    };
+
+    std::uint64_t within_ms(std::string_view name) const;
+    static bool is_silent(const SiteInfo& site);
+    static SiteInfo stored_form(SiteInfo site);
+
+    std::map<std::string, Row, std::less<>> rows_;
+    Times names_, patterns_;  // the expectations without and with '*'
+    std::uint64_t version_ = 0;
+};
+
+}  // namespace sedge::node
