@@ -61,6 +61,7 @@ void Link::poll(Moment& moment, const Backlogs& rivals, const All& all) {
         follow_connection();
         uplink_.end_pause();
     }
+    if (!system_) reporter_.poll(moment);
     if (!definition_.paused) rounds_.poll(moment);
     if (definition_.paused || rounds_.has_hung_up())
         uplink_.close();
@@ -82,6 +83,8 @@ void Link::poll(Moment& moment, const Backlogs& rivals, const All& all) {
     }
     if (const auto& [push, pull] = flows_; is_connected_ && push && pull && !system_)
         values_.poll(moment, *push, *pull);
+    if (!system_ && reporter_.poll(moment))
+        reporter_.report(moment, status(moment.now_ms(), moment.now_ms()), site_reporters(all));
     uplink_.send(moment, oversize_bytes);
     // Only a new connection gets rid of what is queued, and it begins with a small window.
     if (is_clogged && uplink_.is_ready() && !uplink_.is_throttled(moment.now_ms())) {
@@ -113,6 +116,7 @@ bool Link::knows_own_mesh(Moment& moment) {
 void Link::follow_connection() {
     if (is_connected_ == uplink_.is_ready()) return;
     is_connected_ = uplink_.is_ready();
+    if (!system_) reporter_.on_connection(is_connected_);
     if (!is_connected_) {
         values_.on_disconnect();
         far_watch_.on_disconnect();
@@ -151,7 +155,7 @@ void Link::connect_for_rounds(Moment& moment) {
         // Only a connection can end a stall.
         const bool is_done = has_finished_round() && !values_.is_busy_by(now_ms + 2 * tuning_.patience_ms) &&
                              !status(now_ms, now_ms).stall;
-        if (is_done && uplink_.awaits_response(now_ms)) return;
+        if (is_done && (uplink_.awaits_response(now_ms) || reporter_.owes_report())) return;
         const auto is_pushed = [this](const std::string& each) { return link_matches(definition_.push, each); };
         const auto& pull = flows_[1];
         rounds_.hang_up_if(moment, is_done, is_done && pull && std::ranges::any_of(pull->targets(), is_pushed));
@@ -182,6 +186,18 @@ CursorRivals Link::cursor_rivals(const All& all) const {
             rivals.push_back({&link, !far_id.empty(), reads_other_keys});
     }
     return rivals;
+}
+
+SiteReporter::Group Link::site_reporters(const All& all) const {
+    SiteReporter::Group group;
+    for (const auto& other : all) {
+        const LinkDefinition& link = other->definition_;
+        const std::string& far_id = other->far_.mesh_id.empty() ? link.memory.far_id : other->far_.mesh_id;
+        if (link.public_key == definition_.public_key &&
+            (far_id.empty() ? link.remotes == definition_.remotes : far_id == far_.mesh_id))
+            group.push_back(&other->reporter_);
+    }
+    return group;
 }
 
 void Link::take_notes(Moment& moment) {

@@ -10,6 +10,7 @@
 #include "node/gateway/link/far_system.h"
 #include "node/gateway/link/flow.h"
 #include "node/gateway/link/link_notes.h"
+#include "node/gateway/link/reports/site_reporter.h"
 #include "node/gateway/link/rounds.h"
 #include "node/gateway/link/topic_watch.h"
 #include "node/gateway/link/uplink.h"
@@ -51,6 +52,7 @@ class Link {
     void take_notes(Moment& moment);
     bool is_key_limited() const;
     CursorRivals cursor_rivals(const All& all) const;
+    SiteReporter::Group site_reporters(const All& all) const;
     Sample sample(std::uint64_t now_ms) const;
     void add_rates(LinkStatus& status, std::uint64_t now_ms) const;
     LinkState state(const LinkStatus& status) const;
@@ -68,6 +70,7 @@ class Link {
     std::array<std::optional<Flow>, 2> flows_;  // push, pull
     LinkNotes notes_{definition_, tuning_, local_.channel};
     ValueChecks values_;
+    SiteReporter reporter_{definition_, tuning_, rounds_, local_, far_};
     std::deque<Sample> samples_;
 };
 
