@@ -93,6 +93,13 @@ groups:
         annotations:
           summary: "Link {{ $labels.link }} is stalled. `sedge link describe {{ $labels.link }}` shows why."
 
+      - alert: SedgeSiteSilent
+        expr: max by (job, site) (sedge_site_overdue) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The hub misses the site {{ $labels.site }}. `sedge site describe {{ $labels.site }}` shows its last report."
+
       - alert: SedgeLeadersFlapping
         expr: sum by (job) (changes(sedge_elections_total[30m])) > 10
         labels: {severity: warning}

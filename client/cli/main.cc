@@ -121,6 +121,7 @@ int run(int argc, char** argv) {
     add_link_commands(app, context);
     add_invite_commands(app, context);
     add_mqtt_commands(app, context);
+    add_site_commands(app, context);
     add_zmq_commands(app, context);
     add_cluster_commands(app, context);
     add_scaling_commands(app, context);

@@ -37,4 +37,6 @@ Json transaction_view(const TransactionInfo& transaction);
 Json permission_view(const Permission& permission);
 Json user_view(const UserInfo& user);
 
+inline Json null_if_zero(std::uint64_t number) { return number == 0 ? Json() : Json(number); }
+
 }  // namespace sedge::json_views

@@ -86,6 +86,7 @@ class BackupRun {
     void read_users();
     void read_mqtt_rules();
     void read_zmq_entries();
+    void read_site_expectations();
     void read_link_sessions();
     std::optional<Groups> read_groups();
     std::size_t copy_for(const TopicInfo& topic);
@@ -126,6 +127,7 @@ int BackupRun::run(const std::vector<TopicInfo>& topics) {
     if (arguments_.topics.empty()) {
         read_mqtt_rules();
         if (!arguments_.skips_zmq) read_zmq_entries();
+        read_site_expectations();
         read_link_sessions();
     }
     for (int round = 0; round < kMaxBackupRounds && !wanted.empty(); ++round) wanted = copy_round(wanted);
@@ -178,6 +180,13 @@ void BackupRun::read_mqtt_rules() {
 bool is_not_offered(const Status& status) {
     return status.code == ErrorCode::not_authorized || status.code == ErrorCode::unknown_api ||
            status.code == ErrorCode::unsupported_version;
+}
+
+void BackupRun::read_site_expectations() {
+    const Reply reply = mesh_.call({}, ListSitesRequest{});
+    if (is_not_offered(reply.status)) return;
+    if (!reply.status.ok()) return report_.problem("the expected sites are not backed up", reply.status);
+    manifest_.site_expectations = std::get<SitesResponse>(reply.body).expectations;
 }
 
 void BackupRun::read_zmq_entries() {

@@ -7,6 +7,7 @@
 #include "schema/batch/crc32c.h"
 #include "schema/codec/invitation_messages.h"
 #include "schema/codec/link_messages.h"
+#include "schema/codec/site_messages.h"
 #include "schema/codec/user_messages.h"
 #include "schema/codec/zmq_messages.h"
 #include "schema/util/little_endian.h"
@@ -203,7 +204,8 @@ constexpr auto kFields<backup::Manifest> =
           always("mqtt_rules", &backup::Manifest::mqtt_rules).only_if(backup::has_mqtt_rules),
           always("invitations", &backup::Manifest::invitations).only_if(backup::has_invitations),
           optional("link_sessions", &backup::Manifest::link_sessions),
-          optional("zmq_entries", &backup::Manifest::zmq_entries)};
+          optional("zmq_entries", &backup::Manifest::zmq_entries),
+          optional("site_expectations", &backup::Manifest::site_expectations)};
 
 }  // namespace sedge::codec
 

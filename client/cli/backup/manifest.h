@@ -14,6 +14,7 @@
 #include "schema/invitations.h"
 #include "schema/links.h"
 #include "schema/revocations.h"
+#include "schema/sites.h"
 #include "schema/topics/topic_ancestors.h"
 #include "schema/zmq_entries.h"
 
@@ -97,6 +98,7 @@ struct Manifest {
     std::vector<InvitationInfo> invitations{};
     std::map<std::string, LinkMemory> link_sessions{};  // of the links that pull from MQTT brokers, by name
     std::vector<ZmqDefinition> zmq_entries{};
+    std::vector<SiteExpectation> site_expectations{};
     bool operator==(const Manifest&) const = default;
 };
 

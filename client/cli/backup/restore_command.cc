@@ -54,6 +54,7 @@ class RestoreRun {
     void restore_retained_of_topics();
     void finish_topics();
     void restore_zmq_entries();
+    void restore_site_expectations();
 
   private:
     Status prepare(TopicPlan& topic);
@@ -194,6 +195,18 @@ void RestoreRun::restore_users() {
         report_.problem("user '" + plan_.users[i].name + "' is not restored", status);
         if (status.code != ErrorCode::invalid_config) work.cancel();
     });
+}
+
+void RestoreRun::restore_site_expectations() {
+    if (manifest_.site_expectations.empty()) return;
+    const Reply there = mesh_.call({}, ListSitesRequest{});
+    Status status = there.status;
+    for (const SiteExpectation& each : manifest_.site_expectations) {
+        if (status.ok() && std::ranges::count(std::get<SitesResponse>(there.body).expectations, each.pattern,
+                                              &SiteExpectation::pattern) == 0)
+            status = mesh_.call({}, ExpectSitesRequest{each}).status;
+    }
+    if (!status.ok()) report_.problem("the expected sites are not restored", status);
 }
 
 // An invitation returns with the uses and the time that it has left.
@@ -351,6 +364,7 @@ int restore(const Context& context, const Arguments& given) {
     if (!report.has_problems()) run.finish_topics();
     // Last, since their programs begin to write and to work at once.
     if (!report.has_problems() && is_whole && !given.skips_zmq) run.restore_zmq_entries();
+    if (!report.has_problems() && is_whole) run.restore_site_expectations();
     if (report.has_problems()) report.problem("the restore is unfinished; run the same command again to continue it");
     Manifest shown = *manifest;
     if (arguments.skips_groups) {

@@ -18,6 +18,7 @@ namespace sedge::cli {
 // `context` outlives `app`.
 void add_link_commands(CLI::App& app, Context& context);
 void add_invite_commands(CLI::App& app, Context& context);
+void add_site_commands(CLI::App& app, Context& context);
 
 struct LinkArguments {
     std::string name;

@@ -4,24 +4,12 @@
 #include <array>
 #include <utility>
 
+#include "client/cli/output/description.h"
 #include "schema/util/printable.h"
 #include "schema/util/quantity.h"
 
 namespace sedge::cli {
 namespace {
-
-// The two largest units: "3d4h", "12m5s", "0s".
-std::string rough_duration(std::uint64_t duration_ms) {
-    constexpr std::array<std::pair<std::uint64_t, char>, 4> kUnits{{{86'400, 'd'}, {3'600, 'h'}, {60, 'm'}, {1, 's'}}};
-    const std::uint64_t seconds = duration_ms / 1'000;
-    for (std::size_t i = 0; i + 1 < kUnits.size(); ++i) {
-        const auto [large, large_name] = kUnits[i];
-        const auto [small, small_name] = kUnits[i + 1];
-        if (seconds >= large)
-            return std::to_string(seconds / large) + large_name + std::to_string(seconds % large / small) + small_name;
-    }
-    return std::to_string(seconds) + "s";
-}
 
 // The node's clock may be ahead of this machine's.
 std::string time_since(std::uint64_t wall_ms, std::uint64_t now_ms) {
@@ -144,15 +132,9 @@ std::string links_table(const std::vector<LinkInfo>& links, Display display) {
 }
 
 std::string link_description(const LinkInfo& info, std::uint64_t now_ms, Display display) {
-    constexpr std::size_t kLabelColumns = 17;
     LinkLines lines = link_status_lines(info, now_ms);
     add_link_definition_lines(info, lines);
-    std::string text;
-    for (auto& [label, value] : lines) {
-        const Tone tone = label == "state" ? link_tone(info.status.state) : Tone::plain;
-        text += label + (display == Display::pipe ? "\t" : std::string(kLabelColumns - label.size(), ' '));
-        text += in_tone(printable(value), tone, display) + "\n";
-    }
+    std::string text = labelled_lines(lines, link_tone(info.status.state), display);
     if (!info.status.topics.empty()) return text + "\n" + link_topics_table(info.status.topics, display);
     return info.status.state == LinkState::caught_up ? text + "\nNo topic matches the link yet.\n" : text;
 }

@@ -3,7 +3,7 @@
 #include <chrono>
 #include <thread>
 
-#include "client/cli/backup/mesh_calls.h"
+#include "client/cli/one_request.h"
 #include "client/cli/output/complaint.h"
 #include "client/cli/output/output.h"
 #include "client/cli/plain_sockets/commands.h"
@@ -18,19 +18,6 @@ namespace {
 const ZmqEntryInfo* find_entry(const std::vector<ZmqEntryInfo>& entries, const std::string& name) {
     const auto found = std::ranges::find_if(entries, [&](const ZmqEntryInfo& each) { return each.entry.name == name; });
     return found == entries.end() ? nullptr : &*found;
-}
-
-// Sends the request, and lets `then` go on with its response.
-int with_entries(const Context& context, const std::string& what, const RequestBody& request,
-                 const std::function<int(backup::MeshCalls&, const ZmqEntriesResponse&)>& then) {
-    if (const auto cluster = backup::first_contact(context); !cluster.ok())
-        return report_failure(context, what, cluster.status());
-    Context patient = context;
-    patient.timeout_given = true;
-    backup::MeshCalls calls(patient);
-    const Reply reply = calls.call({}, request);
-    return reply.status.ok() ? then(calls, std::get<ZmqEntriesResponse>(reply.body))
-                             : report_failure(context, what, reply.status);
 }
 
 // Waits until the nodes have opened or closed the entry's sockets, and warns of those that have not. Returns all
@@ -110,27 +97,29 @@ int entry_add(const Context& context, const EntryArguments& arguments) {
         complain(entry.status().message);
         return kUsage;
     }
-    return with_entries(context, "cannot add the entry", AddZmqEntryRequest{*entry, arguments.replace},
-                        [&](backup::MeshCalls& calls, const ZmqEntriesResponse& response) {
-                            warn_of_twins(await_sockets(calls, entry->name), entry->name);
-                            warn_of_missing_topics(calls, *entry);
-                            return print_entry_change(context, entry->name, response.changed,
-                                                      response.changed ? "stored" : "exists already");
-                        });
+    return with_response<ZmqEntriesResponse>(
+        context, "cannot add the entry", AddZmqEntryRequest{*entry, arguments.replace},
+        [&](backup::MeshCalls& calls, const ZmqEntriesResponse& response) {
+            warn_of_twins(await_sockets(calls, entry->name), entry->name);
+            warn_of_missing_topics(calls, *entry);
+            return print_entry_change(context, entry->name, response.changed,
+                                      response.changed ? "stored" : "exists already");
+        });
 }
 
 int entry_list(const Context& context, const EntryArguments& /*arguments*/) {
-    return with_entries(context, "cannot list the entries", ListZmqEntriesRequest{},
-                        [&](backup::MeshCalls&, const ZmqEntriesResponse& list) {
-                            return print(context.json ? entries_json(list.entries, JsonStyle::indented)
-                                                      : entries_text(list.entries, context.display))
-                                       ? kDone
-                                       : kLeftUndone;
-                        });
+    return with_response<ZmqEntriesResponse>(context, "cannot list the entries", ListZmqEntriesRequest{},
+                                             [&](backup::MeshCalls&, const ZmqEntriesResponse& list) {
+                                                 return print(context.json
+                                                                  ? entries_json(list.entries, JsonStyle::indented)
+                                                                  : entries_text(list.entries, context.display))
+                                                            ? kDone
+                                                            : kLeftUndone;
+                                             });
 }
 
 int entry_describe(const Context& context, const EntryArguments& arguments) {
-    return with_entries(
+    return with_response<ZmqEntriesResponse>(
         context, "cannot describe the entry", ListZmqEntriesRequest{},
         [&](backup::MeshCalls&, const ZmqEntriesResponse& list) {
             if (const ZmqEntryInfo* info = find_entry(list.entries, arguments.name))
@@ -143,7 +132,7 @@ int entry_describe(const Context& context, const EntryArguments& arguments) {
 }
 
 int entry_remove(const Context& context, const EntryArguments& arguments) {
-    return with_entries(
+    return with_response<ZmqEntriesResponse>(
         context, "cannot remove the entry", RemoveZmqEntryRequest{arguments.name},
         [&](backup::MeshCalls& calls, const ZmqEntriesResponse& response) -> int {
             const std::vector<ZmqEntryInfo> left = await_sockets(calls, arguments.name);
