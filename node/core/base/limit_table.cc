@@ -80,6 +80,8 @@ constexpr std::array kLimitRows{
              "clear retained messages by publishing empty ones, or raise --mqtt-max-retained"},
     LimitRow{LimitId::mqtt_shares, "mqtt_shares", kOfMesh, "shared MQTT subscriptions",
              "unsubscribe from unused shares, or let their sessions expire"},
+    LimitRow{LimitId::mqtt_departed, "mqtt_departed", kOfMesh, "departed MQTT clients in its list",
+             "the oldest are forgotten; give devices fixed client ids, or use `sedge mqtt client delete`"},
     LimitRow{LimitId::mqtt_subscriptions, "mqtt_subscriptions", kOfNode, "bytes for MQTT subscriptions",
              "use wildcards instead of many filters, or spread the clients over more nodes"},
     LimitRow{LimitId::mqtt_wills, "mqtt_wills", kOfNode, "bytes for MQTT wills",

@@ -49,6 +49,7 @@ enum class LimitId : std::uint8_t {
     mqtt_session_bytes,
     mqtt_retained,
     mqtt_shares,
+    mqtt_departed,
     mqtt_subscriptions,
     mqtt_wills,
 };

@@ -159,6 +159,7 @@ MqttCounters MqttParts::counters() {
     result.session_bytes = services.table.size_bytes();
     result.max_session_bytes = services.table.max_bytes();
     result.shares = services.shares.size();
+    result.departed_clients = services.table.departed().size();
     result.subscription_bytes = memory.subscription_bytes;
     result.will_bytes = memory.will_bytes;
     const std::uint64_t since_ms = std::min(services.layout.awaited_ms(), services.queues.oldest_batch_ms());

@@ -37,6 +37,7 @@ struct MqttOptions {
     // Users have permissions. On an open node everybody may write every topic.
     bool is_secured = false;
     std::string version = "sedge";  // for $SYS/broker/version
+    bool notes_visits = false;      // see visit_record.h; logins must then have addresses
 };
 
 struct MqttTime {
@@ -55,6 +56,7 @@ struct MqttLogin {
     // The mesh's user, whose permissions apply. The admin may use all topics. So may a client without a user,
     // whose name is empty; its session has no owner while it is offline.
     std::string user{};
+    std::string address{};  // of the client, for people
 };
 
 // Each has a counter and a rate-limited log line.
@@ -96,6 +98,7 @@ struct MqttCounters {
     std::uint64_t buffered_bytes = 0;  // unsent packets, incomplete packets and publishes that are not durable yet
     std::uint64_t session_bytes = 0, max_session_bytes = 0;
     std::uint64_t shares = 0;
+    std::uint64_t departed_clients = 0;
     std::uint64_t subscription_bytes = 0;
     std::uint64_t will_bytes = 0;
     std::uint64_t waited_ms = 0;  // by the oldest publish, for a seam or for its partition

@@ -30,6 +30,7 @@ gateway::mqtt::MqttOptions engine_options_of(const NodeConfig& config, const std
     options.node_name = node_name;
     options.seed = random_bits();
     options.version = kSoftware;
+    options.notes_visits = true;
     options.is_secured = static_cast<bool>(config.security.keys);
     options.partitions = config.kafka.default_partitions;
     options.replicas = std::max(options.replicas, config.broker.default_replicas);
@@ -225,6 +226,7 @@ void MqttListener::authenticate(Number number, std::optional<std::string_view> u
 void MqttListener::on_login(Number number, const MqttVerdict& verdict) {
     if (is_stopped()) return;
     gateway::mqtt::MqttLogin login = verdict.login;
+    if (const MqttStream* stream = sockets_->find_stream(number)) login.address = stream->address();
     if (is_failure(login.reason)) {
         report_.on_refusal(verdict.refusal, address_of(number), verdict.detail);
     } else if (sockets_->logged_in() >= max_clients_) {

@@ -7,6 +7,7 @@
 #include "node/gateway/mqtt/base/engine_limits.h"
 #include "node/io/os/log.h"
 #include "node/io/os/wall_clock.h"
+#include "schema/mqtt/visit_record.h"
 
 namespace sedge::node {
 namespace {
@@ -68,6 +69,11 @@ void MqttReport::add_limit_uses(const gateway::mqtt::MqttOptions& options, std::
     uses.push_back(
         {LimitId::mqtt_retained, now.retained_bytes, options.max_retained_bytes, {}, false, now.rejected_retained});
     uses.push_back({LimitId::mqtt_shares, now.shares, kMaxShares});
+    uses.push_back({LimitId::mqtt_departed,
+                    std::min<std::uint64_t>(now.departed_clients, kMaxDepartedClients),
+                    kMaxDepartedClients,
+                    {},
+                    true});
     uses.push_back({LimitId::mqtt_subscriptions, now.subscription_bytes, kMaxTotalSubscriptionBytes});
     uses.push_back({LimitId::mqtt_wills, now.will_bytes, kMaxTotalWillBytes, {}, false, now.rejected_wills});
 }

@@ -53,6 +53,7 @@ void ClientSession::on_login(const MqttLogin& login) {
     if (is_failure(login.reason)) return close(login.reason);
     ConnectRequest& request = *opening_->request;
     request.terms.user = login.user;
+    request.address = login.address;
     core_.rights = core_.services.rights.find(login.user);
     opening_->claim.emplace(core_, std::string(kClientIdPrefix) + request.client_id, &request);
     phase_ = Phase::claiming;
@@ -220,7 +221,7 @@ void ClientSession::on_disconnect(const Disconnect& disconnect) {
         core_.terms.expiry_s = std::min(*expiry_s, core_.context().options.max_session_expiry_s);
     }
     if (disconnect.reason == Reason::success) core_.terms.will = Buffer();
-    core_.wire.close();
+    core_.wire.close_as_asked();
 }
 
 // For a session that is online. Without subscriptions, resume() is done at once.
@@ -429,6 +430,7 @@ void ClientSession::bury() {
     }
     core_.terms = request.terms;
     core_.rights = core_.services.rights.find(core_.terms.user);
+    core_.lease->note_visit(false, core_.terms.user, request.address);
     opening_->is_session_present = goes_on;
     window_ = request.window;
     if (delivery_) delivery_->window().set_size(window_);
@@ -471,6 +473,7 @@ void ClientSession::begin_closing() {
     if (core_.terms.is_connected) {
         if (!core_.wire.is_accepted()) core_.terms.will = Buffer();
         core_.terms.revocation = stored_terms().revocation;
+        core_.lease->note_visit(true, core_.terms.user, core_.wire.ending());
         note_closed(0);
     }
     phase_ = Phase::closing;

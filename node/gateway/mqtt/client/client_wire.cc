@@ -121,6 +121,7 @@ void ClientWire::on_sent(std::size_t bytes) {
 // --- The end ---
 
 void ClientWire::close(Reason reason, std::string_view cause) {
+    if (is_open_ && has_socket_ && is_failure(reason)) ending_ = reason;
     is_open_ = false;
     if (!has_socket_) return;
     // CONNACK and DISCONNECT allow different codes.
@@ -134,6 +135,28 @@ void ClientWire::close(Reason reason, std::string_view cause) {
     flush();
     drop_socket();
     context_.environment.close(connection_);
+}
+
+void ClientWire::close_as_asked() {
+    ending_ = Reason::success;
+    close();
+}
+
+std::string_view ClientWire::ending() const {
+    if (!ending_) return "connection lost";
+    switch (*ending_) {
+        case Reason::success: return "disconnected";
+        case Reason::keep_alive_timeout: return "keep-alive expired";
+        case Reason::session_taken_over: return "taken over";
+        case Reason::server_shutting_down: return "node stopped";
+        case Reason::not_authorized: return "not authorized";
+        case Reason::quota_exceeded: return "limit reached";
+        case Reason::packet_too_large: return "packet too large";
+        case Reason::server_unavailable:
+        case Reason::server_busy:
+        case Reason::unspecified_error: return "mesh unavailable";
+        default: return "protocol error";
+    }
 }
 
 void ClientWire::drop_socket() {

@@ -81,6 +81,10 @@ class ClientWire {
 
     // Tells a client why, if its version can: in CONNACK, or in DISCONNECT once it is accepted.
     void close(Reason reason = Reason::success, std::string_view cause = {});
+    // The client has sent DISCONNECT.
+    void close_as_asked();
+    // Why it was closed, for people.
+    std::string_view ending() const;
     // Also reports the problem.
     void fail(Reason reason, MqttProblem problem, std::string_view cause);
     void report(MqttProblem problem, std::string_view cause);
@@ -110,6 +114,7 @@ class ClientWire {
     std::size_t unsent_bytes_ = 0;  // in output_, in held_, and at the socket
     std::uint32_t alias_bytes_ = 0;
     std::uint32_t max_packet_bytes_ = UINT32_MAX;
+    std::optional<Reason> ending_;  // nothing: the connection was lost
     bool is_open_;
     bool has_socket_;
     bool is_accepted_ = false;

@@ -25,6 +25,16 @@ Buffer packed_will(const Will& will, SessionCore& core) {
     return pack_record(core.services.records.make(publish, 0, {}));
 }
 
+// Why the connection has ended whose holder could not say so itself. Only an operator's claim has no incarnation.
+std::string_view ending_of_former(SessionCore& core, const SessionHeader& holder, bool has_reconnected) {
+    const auto is_operators = [](const SessionRow& row) { return row.header().incarnation == 0; };
+    if (std::ranges::any_of(core.services.table.rows(core.lease->id()), is_operators)) return "closed by an operator";
+    const bool is_own = holder.node == core.context().options.node_name;
+    if (is_own ? holder.incarnation != core.context().incarnation() : !core.services.mesh.is_alive(holder.node))
+        return "node lost";
+    return has_reconnected ? "taken over" : "connection lost";
+}
+
 }  // namespace
 
 // --- The request ---
@@ -207,6 +217,9 @@ SessionClaim::Outcome SessionClaim::confirm() {
     if (awaits_unfenced_batches(row->header())) return Outcome::pending;
     inherited_ = table.state(id_);
     if (inherited_ && inherited_->former_node.empty()) inherited_->former_node = row->header().node;
+    if (inherited_ && inherited_->terms.is_connected)
+        core_.lease->note_visit(true, inherited_->terms.user,
+                                ending_of_former(core_, row->header(), request_ != nullptr));
     // Another user's session ends here. Its will remains to be published.
     if (inherited_ && access == Access::replaces) inherited_->terms.expiry_s = 0;
     return Outcome::held;

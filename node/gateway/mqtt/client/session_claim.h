@@ -16,6 +16,7 @@ struct ConnectRequest {
     static std::optional<ConnectRequest> from(const Connect& connect, SessionCore& core);
 
     std::string client_id{};
+    std::string address{};
     SessionTerms terms{};
     std::uint32_t asked_expiry_s = 0;
     std::uint32_t max_packet_bytes = UINT32_MAX;

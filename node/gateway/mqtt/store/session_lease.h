@@ -14,6 +14,7 @@
 
 #include "node/gateway/mqtt/base/mesh_view.h"
 #include "schema/mqtt/session_record.h"
+#include "schema/mqtt/visit_record.h"
 
 namespace sedge::gateway::mqtt {
 
@@ -71,6 +72,8 @@ class SessionLease : public std::enable_shared_from_this<SessionLease> {
     // Only its positions in topics of this policy have changed.
     void write_soon(SyncPolicy policy);
     void stage(StagedMessage message);
+    // The event joins the next write of the state or the end, and causes none by itself.
+    void note_visit(bool is_departure, std::string_view user, std::string_view detail);
     // Whether that version, or a later one, is stored.
     bool has_stored(std::uint32_t version) const { return static_cast<std::int32_t>(stored_ - version) >= 0; }
     bool is_settled() const { return stored_ == wanted_ && staged_.empty(); }
@@ -91,7 +94,8 @@ class SessionLease : public std::enable_shared_from_this<SessionLease> {
     const std::string user_;
     const SessionBallot ballot_;
     std::list<StagedMessage> staged_;
-    std::uint64_t staged_pause_ms_ = 0;  // 0 unless the partition of a staged message has failed
+    std::shared_ptr<const Visit> visit_;  // until it is stored
+    std::uint64_t staged_pause_ms_ = 0;   // 0 unless the partition of a staged message has failed
     std::uint64_t staged_due_ms_ = 0;
     std::uint64_t needs_ = 0;
     std::uint32_t wanted_ = 0;  // versions wrap around

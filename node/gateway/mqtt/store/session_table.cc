@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "node/gateway/mqtt/base/engine_limits.h"
+#include "schema/util/owner_hash.h"
 
 namespace sedge::gateway::mqtt {
 
@@ -31,7 +32,9 @@ std::uint64_t SessionTable::max_bytes() const {
 }
 
 void SessionTable::apply(const RecordView& record) {
-    const auto key = decode_session_key(as_text(record.key.value_or(ByteView())));
+    const std::string_view name = as_text(record.key.value_or(ByteView()));
+    if (const auto visit = decode_visit_key(name)) return apply_visit(*visit, record.value);
+    const auto key = decode_session_key(name);
     // No real ballot lies beyond its own record, and one that did could never be outbid.
     if (!key || key->ballot.position > tail_.position()) return;
     if (key->id == kTakeoverId) {
@@ -43,9 +46,16 @@ void SessionTable::apply(const RecordView& record) {
         return;
     }
     const bool was_sharing = sharing_.erase(key->id) > 0;
+    const std::uint64_t former_user =
+        record.value || rows(key->id).empty() ? 0 : owner_hash(rows(key->id).back().header().user);
     count(key->id, false);
     rows_.apply(*key, record.value);
     count(key->id, true);
+    if (key->id.starts_with(kClientIdPrefix)) {
+        const std::string_view client_id = key->id.substr(kClientIdPrefix.size());
+        if (!rows(key->id).empty()) departed_.remove(client_id);
+        if (rows(key->id).empty() && former_user != 0) departed_.add(client_id, former_user);
+    }
     note_absence(*key);
     const SessionRow* with_state = state_row(key->id);
     const bool has_shares = with_state != nullptr && with_state->header().has_shares;
@@ -53,6 +63,13 @@ void SessionTable::apply(const RecordView& record) {
     if (key->is_delta) return;
     if (was_sharing || has_shares || key->id.starts_with(kSlotIdPrefix)) ++share_version_;
     for (const OnRecord& listener : listeners_) listener(*key, !record.value);
+}
+
+void SessionTable::apply_visit(VisitKey key, std::optional<ByteView> value) {
+    const std::optional<VisitEvent> event = value ? decode_visit_event(*value) : std::nullopt;
+    if (!event) return departed_.remove(key.client_id);
+    if (rows(std::string(kClientIdPrefix).append(key.client_id)).empty())
+        departed_.add(key.client_id, owner_hash(event->user));
 }
 
 void SessionTable::note_absence(const SessionKey& key) {

@@ -13,9 +13,11 @@
 #include <utility>
 #include <vector>
 
+#include "node/gateway/mqtt/store/departed_clients.h"
 #include "node/gateway/mqtt/store/log_tail.h"
 #include "schema/mqtt/layout_record.h"
 #include "schema/mqtt/session_rows.h"
+#include "schema/mqtt/visit_record.h"
 
 namespace sedge::gateway::mqtt {
 
@@ -48,6 +50,7 @@ class SessionTable {
     // 0 if it is overdue, or not offline.
     std::uint64_t until_due_ms(std::string_view id) const;
 
+    const DepartedClients& departed() const { return departed_; }
     const LayoutLog& layouts() const { return layouts_; }
     // Behind the last claim that has taken a session whose holder may still write.
     std::uint64_t takeover_position() const { return takeover_position_; }
@@ -75,6 +78,7 @@ class SessionTable {
     };
 
     void apply(const RecordView& record);
+    void apply_visit(VisitKey key, std::optional<ByteView> value);
     void note_absence(const SessionKey& key);
     void count(std::string_view id, bool is_added);
 
@@ -88,6 +92,7 @@ class SessionTable {
     std::uint64_t takeover_position_ = 0;
     std::map<std::string, Absence, std::less<>> absences_;
     Users users_;
+    DepartedClients departed_;
     std::set<std::string_view> sharing_;  // keys of sessions()
     std::size_t client_sessions_ = 0;
     std::uint64_t share_version_ = 0;

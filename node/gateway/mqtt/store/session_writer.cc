@@ -61,6 +61,15 @@ void SessionLease::stage(StagedMessage message) {
     writer_.enlist(*this);
 }
 
+void SessionLease::note_visit(bool is_departure, std::string_view user, std::string_view detail) {
+    const EngineContext& context = writer_.context_;
+    if (!context.options.notes_visits || !was_written_ || !id_.starts_with(kClientIdPrefix)) return;
+    Visit visit = visit_ ? *visit_ : Visit();
+    (is_departure ? visit.departure : visit.arrival) =
+        VisitEvent{context.wall_ms(), std::string(user), context.options.node_name, std::string(detail)};
+    visit_ = std::make_shared<const Visit>(std::move(visit));
+}
+
 // --- The leases ---
 
 SessionWriter::SessionWriter(EngineContext& context, MeshView& mesh, SessionTable& table, const Placement& placement,
@@ -336,9 +345,10 @@ void SessionWriter::advance_round() {
 }
 
 void SessionWriter::finish_round() {
-    for (const auto& [lease, version, messages, is_delta] : round_->members()) {
+    for (const auto& [lease, version, messages, is_delta, visit] : round_->members()) {
         if (lease->is_fenced_) continue;
         lease->may_have_delta_ = is_delta;
+        if (lease->visit_ == visit) lease->visit_.reset();
         lease->stored_ = version;
         for (std::size_t count = 0; count < messages; ++count) finish_staged(*lease, Reason::success);
         if (!lease->is_settled()) enlist(*lease);

@@ -59,6 +59,12 @@ void WriteRound::add(const std::shared_ptr<SessionLease>& lease, bool with_messa
         if (!row.delta.empty()) add_session_record(*lease, row.ballot, nullptr, true);
         has_takeover_ = has_takeover_ || row.header().kind != SessionHeader::Kind::offline;
     }
+    if (lease->visit_ && (content == Content::state || content == Content::end)) {
+        member.visit = lease->visit_;
+        const std::string_view client_id = std::string_view(lease->id()).substr(kClientIdPrefix.size());
+        if (const auto& arrival = member.visit->arrival) add_visit_record({client_id}, &*arrival);
+        if (const auto& departure = member.visit->departure) add_visit_record({client_id, true}, &*departure);
+    }
     has_end_ = has_end_ || content == Content::end;
     members_.push_back(std::move(member));
 }
@@ -116,7 +122,24 @@ void WriteRound::add_session_record(const SessionLease& lease, const SessionBall
     ++session_records_;
 }
 
+void WriteRound::add_visit_record(VisitKey key, const VisitEvent* event) {
+    const Buffer value = event != nullptr ? encode_visit_event(*event) : Buffer();
+    parts_.front().builder.add(context_.wall_ms(), as_bytes(encode_visit_key(key)),
+                               event != nullptr ? std::optional<ByteView>(value) : std::nullopt);
+    ++session_records_;
+}
+
+// It forgets more clients than the round adds, so the limit is exceeded only for a moment.
+void WriteRound::forget_oldest_departed() {
+    const std::size_t size = table_.departed().size(), excess = size - std::min(size, kMaxDepartedClients);
+    for (const std::string_view id : table_.departed().oldest(std::min(excess, 2 * members_.size()))) {
+        add_visit_record({id}, nullptr);
+        add_visit_record({id, true}, nullptr);
+    }
+}
+
 std::pair<ProduceManyRequest, Buffer> WriteRound::finish(const TransactionResponse& producer) {
+    forget_oldest_departed();
     has_takeover_ = has_takeover_ || context_.owes_takeover;
     context_.owes_takeover = false;
     if (has_takeover_) {

@@ -23,6 +23,7 @@ class WriteRound {
         std::uint32_t version = 0;
         std::size_t messages = 0;  // the first of its staged ones
         bool is_delta = false;
+        std::shared_ptr<const Visit> visit{};
     };
 
     // By topic and partition: the Placement::mark() under which a committed record has had kSeamHeader.
@@ -63,6 +64,8 @@ class WriteRound {
     bool add_message(const StagedMessage& message);
     void add_session_record(const SessionLease& lease, const SessionBallot& ballot, const Buffer* value,
                             bool is_delta = false);
+    void add_visit_record(VisitKey key, const VisitEvent* event);
+    void forget_oldest_departed();
     Buffer state_after_messages(Member& member) const;
 
     EngineContext& context_;
