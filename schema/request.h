@@ -29,6 +29,7 @@
 #include "schema/link_checks.h"
 #include "schema/links.h"
 #include "schema/many_partitions.h"
+#include "schema/mqtt_clients.h"
 #include "schema/mqtt_retained.h"
 #include "schema/mqtt_rules.h"
 #include "schema/operations.h"
@@ -238,7 +239,7 @@ using RequestBody =
                  CreateInvitationRequest, DeleteInvitationRequest, ListInvitationsRequest, EnrolRequest, FindMqttTopicRequest,
                  ReadMqttRetainedRequest, NoteLinkRequest, WatchTopicsRequest, DigestKeysRequest, AddZmqEntryRequest,
                  RemoveZmqEntryRequest, ListZmqEntriesRequest, ReportSiteRequest, ExpectSitesRequest, ForgetSiteRequest,
-                 ListSitesRequest>;
+                 ListSitesRequest, ListMqttClientsRequest>;
 
 struct Request {
     std::uint64_t correlation_id = 0;

@@ -22,6 +22,7 @@
 #include "schema/link_checks.h"
 #include "schema/links.h"
 #include "schema/many_partitions.h"
+#include "schema/mqtt_clients.h"
 #include "schema/mqtt_retained.h"
 #include "schema/mqtt_rules.h"
 #include "schema/operations.h"
@@ -242,7 +243,7 @@ using ResponseBody = std::variant<HelloResponse, MetadataResponse, TopicResponse
                                   JoinGroupResponse, SyncGroupResponse, LinkResponse, ListLinksResponse, OriginCursorsResponse,
                                   RevocationsResponse, OriginHistoryResponse, MqttRulesResponse, GetKeyResponse, InvitationsResponse,
                                   FindMqttTopicResponse, MqttRetainedResponse, WatchTopicsResponse, DigestKeysResponse,
-                                  ZmqEntriesResponse, ReportSiteResponse, SitesResponse>;
+                                  ZmqEntriesResponse, ReportSiteResponse, SitesResponse, MqttClientsResponse>;
 
 struct Response {
     std::uint64_t correlation_id = 0;

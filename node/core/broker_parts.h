@@ -180,6 +180,7 @@ struct Broker::Parts {
     GetKeyService get_key{context,   responder, cluster,     voter_lookups, authorizer,
                           forwarder, router,    key_lookups, stray_keys};
     MqttMessageService mqtt_messages{context, responder, cluster, authorizer, mqtt_rules, forwarder, router, fetch};
+    DeviceLists devices{responder, users, clock, mqtt_rules, own_requests};
     QuorumService quorum{context, cluster, responder, survey, recovery};
     MetadataService metadata{context,   responder, cluster,   voter_lookups, fencing,
                              directory, describer, forwarder, router,        authorizer};
@@ -238,7 +239,7 @@ struct Broker::Parts {
                                                                purges,        compactions,   produce_many, fetch_many,
                                                                links,         mqtt_rules,    get_key,      invitations,
                                                                write_fences,  mqtt_messages, watches,      digests,
-                                                               plain_sockets, sites}};
+                                                               plain_sockets, sites,         devices}};
     PeerDispatcher peer_messages{context,
                                  notes,
                                  cluster,

@@ -12,6 +12,7 @@ inline constexpr std::array kMqttApis{
     api<ListMqttRulesRequest, MqttRulesResponse>("list_mqtt_rules").since(2).read_only(),
     api<FindMqttTopicRequest, FindMqttTopicResponse>("find_mqtt_topic").since(2).read_only(),
     api<ReadMqttRetainedRequest, MqttRetainedResponse>("read_mqtt_retained").since(2).read_only(),
+    api<ListMqttClientsRequest, MqttClientsResponse>("list_mqtt_clients").since(2).read_only(),
 };
 
 // The mesh's register and backups hold rules in this form, too.
@@ -49,5 +50,32 @@ template <>
 inline constexpr auto kFields<MqttRetainedResponse> =
     Table{required("changes", &MqttRetainedResponse::changes), required("next", &MqttRetainedResponse::next),
           optional("more", &MqttRetainedResponse::more)};
+
+template <>
+inline constexpr auto kColumns<MqttSubscriptionInfo> = Table{&MqttSubscriptionInfo::filter, &MqttSubscriptionInfo::qos};
+
+template <>
+inline constexpr auto kFields<MqttClientInfo> =
+    Table{required("id", &MqttClientInfo::id),
+          required("state", &MqttClientInfo::state),
+          optional("user", &MqttClientInfo::user),
+          optional("node", &MqttClientInfo::node),
+          optional("expiry_s", &MqttClientInfo::expiry_s),
+          optional("has_will", &MqttClientInfo::has_will),
+          optional("subscriptions", &MqttClientInfo::subscriptions),
+          optional("backlog", &MqttClientInfo::backlog),
+          optional("is_backlog_cut", &MqttClientInfo::is_backlog_cut),
+          optional("address", &MqttClientInfo::address),
+          optional("connected_ms", &MqttClientInfo::connected_ms),
+          optional("disconnected_ms", &MqttClientInfo::disconnected_ms),
+          optional("disconnect_reason", &MqttClientInfo::disconnect_reason)};
+
+template <>
+inline constexpr auto kFields<ListMqttClientsRequest> =
+    Table{required("limit", &ListMqttClientsRequest::limit), optional("first", &ListMqttClientsRequest::first)};
+
+template <>
+inline constexpr auto kFields<MqttClientsResponse> =
+    Table{required("clients", &MqttClientsResponse::clients), optional("more", &MqttClientsResponse::more)};
 
 }  // namespace sedge::codec

@@ -13,6 +13,8 @@
 
 namespace sedge::mqtt {
 
+inline constexpr std::string_view kQosHeader = "mqtt.qos";
+inline constexpr std::string_view kNoLocalHeader = "mqtt.no_local";
 inline constexpr std::string_view kRetainHeader = "mqtt.retain";
 inline constexpr std::string_view kExpiryHeader = "mqtt.message_expiry";
 inline constexpr std::string_view kPlaceHeader = "mqtt.place";

@@ -9,6 +9,21 @@
 
 namespace sedge::mqtt {
 
+MqttClientInfo StoredClient::info() const {
+    const SessionTerms& terms = session.terms;
+    const char* const state = terms.is_connected ? "connected" : has_departed() ? "departed" : "absent";
+    MqttClientInfo client{id, state, terms.user, node, terms.expiry_s, !terms.will.empty()};
+    for (const auto& [filter, each] : session.delivery.subscriptions)
+        client.subscriptions.push_back({filter, static_cast<std::uint32_t>(each.qos)});
+    if (visit.arrival) {
+        client.address = visit.arrival->detail;
+        client.connected_ms = visit.arrival->wall_ms;
+    }
+    client.disconnected_ms = visit.departure ? visit.departure->wall_ms : terms.closed_wall_ms;
+    if (visit.departure) client.disconnect_reason = visit.departure->detail;
+    return client;
+}
+
 std::optional<StoredClient> find_client(const SessionRows& rows, std::string_view client_id) {
     const std::string id = std::string(kClientIdPrefix).append(client_id);
     auto state = rows.state(id);
@@ -54,7 +69,10 @@ Buffer takeover_batch(const StoredClient& client, Offset position, bool ends_ses
     const std::string key = encode_session_key({std::string(kClientIdPrefix) + client.id, {position.value, 0}});
     const Buffer value = encode_session(client.node, 0, ended.terms.user, ends_session ? &ended : nullptr);
     BatchBuilder batch;
-    batch.add(wall_ms, as_bytes(key), ByteView(value));
+    if (!client.has_departed()) batch.add(wall_ms, as_bytes(key), ByteView(value));
+    for (const bool is_departure : {false, true}) {
+        if (ends_session) batch.add(wall_ms, as_bytes(encode_visit_key({client.id, is_departure})), std::nullopt);
+    }
     return batch.finish();
 }
 

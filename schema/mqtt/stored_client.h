@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "schema/mqtt/session_rows.h"
+#include "schema/mqtt/visit_record.h"
 #include "schema/response.h"
 
 namespace sedge::mqtt {
@@ -21,19 +22,21 @@ using TopicsByName = std::map<std::string, TopicInfo, std::less<>>;
 struct StoredClient {
     std::string id, node;
     StoredSession session;
-    std::uint64_t backlog = 0;  // see backlog_of()
+    Visit visit{};
 
-    const char* state() const { return session.terms.is_connected ? "connected" : "absent"; }
+    bool has_departed() const { return !session.terms.is_connected && session.terms.expiry_s == 0; }
+    // Without the backlog.
+    MqttClientInfo info() const;
 };
 
-// Nothing if the session has ended. The backlog is not counted yet.
+// Nothing if the session has ended.
 std::optional<StoredClient> find_client(const SessionRows& rows, std::string_view client_id);
 // Gives an absent client cursors in the topics that rules have added since it left. `seams` are in their log's order.
 void add_new_topics(StoredClient& client, const std::vector<Seam>& seams);
-// Its messages in flight, and the records behind its cursors in these topics, matching or not.
+// For a mesh of release 0.3: its messages in flight, and all records behind its cursors in these topics.
 std::uint64_t backlog_of(const StoredClient& client, const TopicsByName& topics);
 // A batch that outbids the session's holder, whose node then closes the connection. `position` is how far the caller
-// has read the topic.
+// has read the topic. With `ends_session` the mesh also forgets the last visit.
 Buffer takeover_batch(const StoredClient& client, Offset position, bool ends_session, std::uint64_t wall_ms);
 
 }  // namespace sedge::mqtt

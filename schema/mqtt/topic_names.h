@@ -58,4 +58,19 @@ class TopicLevels {
     bool is_done_ = false;
 };
 
+// The filter's levels before its first wildcard. Every name that matches has them among its leading levels.
+inline std::string_view literal_levels(std::string_view filter) {
+    const std::size_t wildcard = filter.find_first_of("+#");
+    return filter.substr(0, wildcard == 0 || wildcard == std::string_view::npos ? wildcard : wildcard - 1);
+}
+
+// Calls `visit` with "a/b", "a" and "" for the name "a/b", for as long as it returns true.
+template <class Visit>
+void for_each_leading_levels(std::string_view name, Visit visit) {
+    while (visit(name) && !name.empty()) {
+        const std::size_t slash = name.rfind('/');
+        name = name.substr(0, slash == std::string_view::npos ? 0 : slash);
+    }
+}
+
 }  // namespace sedge::mqtt

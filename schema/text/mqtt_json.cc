@@ -5,28 +5,31 @@
 namespace sedge {
 namespace {
 
-json_views::Json mqtt_client_view(const mqtt::StoredClient& client) {
-    const mqtt::SessionTerms& terms = client.session.terms;
+json_views::Json mqtt_client_view(const MqttClientInfo& client) {
     auto subscriptions = json_views::Json::array();
-    for (const auto& [filter, each] : client.session.delivery.subscriptions)
-        subscriptions.push_back({{"filter", filter}, {"qos", static_cast<int>(each.qos)}});
+    for (const auto& [filter, qos] : client.subscriptions) subscriptions.push_back({{"filter", filter}, {"qos", qos}});
     return {{"id", client.id},
-            {"state", client.state()},
-            {"user", terms.user},
+            {"state", client.state},
+            {"user", client.user},
             {"node", client.node},
-            {"expiry_s", terms.expiry_s},
-            {"has_will", !terms.will.empty()},
+            {"expiry_s", client.expiry_s},
+            {"has_will", client.has_will},
             {"subscriptions", std::move(subscriptions)},
-            {"backlog", client.backlog}};
+            {"backlog", client.backlog},
+            {"backlog_is_exact", !client.is_backlog_cut},
+            {"address", client.address},
+            {"connected_ms", json_views::null_if_zero(client.connected_ms)},
+            {"disconnected_ms", json_views::null_if_zero(client.disconnected_ms)},
+            {"disconnect_reason", client.disconnect_reason}};
 }
 
 }  // namespace
 
-std::string mqtt_client_json(const mqtt::StoredClient& client, JsonStyle style) {
+std::string mqtt_client_json(const MqttClientInfo& client, JsonStyle style) {
     return json_views::document(mqtt_client_view(client), style);
 }
 
-std::string mqtt_clients_json(const std::vector<mqtt::StoredClient>& clients, bool has_more, JsonStyle style) {
+std::string mqtt_clients_json(const std::vector<MqttClientInfo>& clients, bool has_more, JsonStyle style) {
     return json_views::document({{"clients", json_views::array_of(clients, mqtt_client_view)}, {"more", has_more}},
                                 style);
 }

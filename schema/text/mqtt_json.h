@@ -6,14 +6,14 @@
 #include <vector>
 
 #include "schema/mqtt/retained_listing.h"
-#include "schema/mqtt/stored_client.h"
+#include "schema/mqtt_clients.h"
 #include "schema/mqtt_rules.h"
 #include "schema/text/json_documents.h"
 
 namespace sedge {
 
-std::string mqtt_client_json(const mqtt::StoredClient& client, JsonStyle style = JsonStyle::one_line);
-std::string mqtt_clients_json(const std::vector<mqtt::StoredClient>& clients, bool has_more,
+std::string mqtt_client_json(const MqttClientInfo& client, JsonStyle style = JsonStyle::one_line);
+std::string mqtt_clients_json(const std::vector<MqttClientInfo>& clients, bool has_more,
                               JsonStyle style = JsonStyle::one_line);
 std::string mqtt_client_change_json(std::string_view id, bool changed, JsonStyle style = JsonStyle::one_line);
 // Of the first `limit` messages.

@@ -26,7 +26,7 @@ sedge_batch(core_topics COLD node/core/log/topic node/core/startup node/core/top
 sedge_batch(core_access COLD node/core/access node/core/invitations node/core/links)
 sedge_batch(core_health COLD node/core/balance node/core/health node/core/planning)
 sedge_batch(core_plain_sockets COLD node/core/plain_sockets)
-sedge_batch(core_sites COLD node/core/sites)
+sedge_batch(core_sites COLD node/core/devices node/core/sites)
 
 sedge_batch(gateway_session node/gateway/link node/gateway/session)
 sedge_batch(gateway_far_systems node/gateway/far_systems)

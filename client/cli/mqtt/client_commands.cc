@@ -1,10 +1,11 @@
-// `sedge mqtt client ...`: the work. It reads and writes the topic of sessions as a node does.
+// `sedge mqtt client ...`: the work. A change reads and writes the topic of sessions as a node does.
 #include "client/cli/backup/mesh_calls.h"
 #include "client/cli/clocks.h"
 #include "client/cli/mqtt/commands.h"
 #include "client/cli/output/complaint.h"
+#include "client/cli/output/description.h"
 #include "client/cli/output/output.h"
-#include "client/cli/output/table.h"
+#include "schema/mqtt/client_page.h"
 #include "schema/text/mqtt_json.h"
 #include "schema/topics/mqtt_topics.h"
 #include "schema/util/printable.h"
@@ -17,53 +18,61 @@ class MqttClients {
     explicit MqttClients(const Context& context)
         : admin_(context.connect_options(), context.timeout_ms), mesh_(context) {}
 
-    Status load();
-    std::vector<std::string> ids() const;
-    // Nothing if the session has ended.
-    std::optional<mqtt::StoredClient> find(const std::string& client_id);
+    // Those from the id `first` on: all, or just one.
+    Result<std::vector<MqttClientInfo>> list(const std::string& first, bool is_one);
+    Result<std::vector<mqtt::StoredClient>> read(const std::string& first, bool is_one);
     // Outbids the session's holder, whose node then closes the connection and stores the session as absent.
     Status take(const mqtt::StoredClient& client, bool ends_session);
 
   private:
+    Result<std::vector<MqttClientInfo>> list_of_release_0_3(const std::string& first, bool is_one);
+
     Admin admin_;
     backup::MeshCalls mesh_;
     const backup::PartitionAddress log_{std::string(kMqttSessionsTopic), {}};
-    mqtt::SessionRows rows_;
-    std::vector<mqtt::Seam> seams_;
     Offset position_;
-    mqtt::TopicsByName topics_;
 };
 
-Status MqttClients::load() {
-    const auto topic = admin_.describe_topic_for(Operation::read, kMqttSessionsTopic);
-    if (!topic.ok()) return topic.status().code == ErrorCode::unknown_topic ? Status{} : topic.status();
-    return mesh_.read_to_end(log_, position_, [this](const RecordView& record) {
-        const auto key = mqtt::decode_session_key(as_text(record.key.value_or(ByteView())));
-        if (key && key->id.starts_with(mqtt::kClientIdPrefix)) rows_.apply(*key, record.value);
-        if (!key || !key->id.starts_with(mqtt::kSeamIdPrefix) || !record.value) return;
-        if (auto seam = mqtt::decode_seam(*record.value)) seams_.push_back(std::move(*seam));
-    });
-}
-
-std::vector<std::string> MqttClients::ids() const {
-    std::vector<std::string> all;
-    all.reserve(rows_.sessions().size());
-    for (const auto& [id, rows] : rows_.sessions()) all.push_back(id.substr(mqtt::kClientIdPrefix.size()));
-    return all;
-}
-
-std::optional<mqtt::StoredClient> MqttClients::find(const std::string& client_id) {
-    auto client = mqtt::find_client(rows_, client_id);
-    if (!client) return std::nullopt;
-    mqtt::add_new_topics(*client, seams_);
-    for (const mqtt::TopicOffsets& cursor : client->session.delivery.cursors) {
-        const auto [topic, is_new] = topics_.try_emplace(cursor.topic);
-        if (!is_new) continue;
-        if (auto described = admin_.describe_topic_for(Operation::read, cursor.topic); described.ok())
-            topic->second = std::move(described).value();
+Result<std::vector<MqttClientInfo>> MqttClients::list(const std::string& first, bool is_one) {
+    if (const auto cluster = admin_.cluster_info(); !cluster.ok()) return cluster.status();
+    std::vector<MqttClientInfo> all;
+    for (ListMqttClientsRequest request{first, is_one ? 1 : limits::kMaxListedMqttClients};;
+         request.first = all.back().id + '\0') {
+        const Reply reply = mesh_.call({}, request);
+        if (reply.status.code == ErrorCode::unknown_api || reply.status.code == ErrorCode::unsupported_version)
+            return list_of_release_0_3(first, is_one);
+        if (!reply.status.ok()) return reply.status;
+        const auto& page = std::get<MqttClientsResponse>(reply.body);
+        all.insert(all.end(), page.clients.begin(), page.clients.end());
+        if (is_one || !page.more || page.clients.empty()) return all;
     }
-    client->backlog = mqtt::backlog_of(*client, topics_);
-    return client;
+}
+
+Result<std::vector<mqtt::StoredClient>> MqttClients::read(const std::string& first, bool is_one) {
+    mqtt::ClientPage page(first, is_one ? 1 : SIZE_MAX);
+    const auto topic = admin_.describe_topic_for(Operation::read, kMqttSessionsTopic);
+    const Status status =
+        topic.ok() ? mesh_.read_to_end(log_, position_, [&page](const RecordView& record) { page.add(record); })
+                   : topic.status();
+    if (!status.ok() && status.code != ErrorCode::unknown_topic) return status;
+    return page.clients();
+}
+
+Result<std::vector<MqttClientInfo>> MqttClients::list_of_release_0_3(const std::string& first, bool is_one) {
+    const auto clients = read(first, is_one);
+    if (!clients.ok()) return clients.status();
+    mqtt::TopicsByName topics;
+    std::vector<MqttClientInfo> all;
+    for (const mqtt::StoredClient& client : *clients) {
+        for (const mqtt::TopicOffsets& cursor : client.session.delivery.cursors) {
+            const auto [topic, is_new] = topics.try_emplace(cursor.topic);
+            if (!is_new) continue;
+            if (auto described = admin_.describe_topic_for(Operation::read, cursor.topic); described.ok())
+                topic->second = std::move(described).value();
+        }
+        all.emplace_back(client.info()).backlog = mqtt::backlog_of(client, topics);
+    }
+    return all;
 }
 
 Status MqttClients::take(const mqtt::StoredClient& client, bool ends_session) {
@@ -74,74 +83,71 @@ Status MqttClients::take(const mqtt::StoredClient& client, bool ends_session) {
     return mesh_.call(log_, request, SharedBytes::take(std::move(batch))).status;
 }
 
-std::string mqtt_clients_table(const std::vector<mqtt::StoredClient>& clients, Display display) {
-    Table table({"CLIENT", "STATE", "USER", "NODE", "SESSION", "SUBSCRIPTIONS", "BACKLOG"});
-    for (const mqtt::StoredClient& each : clients) {
-        const mqtt::SessionTerms& terms = each.session.terms;
-        const bool is_stored = terms.expiry_s > 0;
-        table.row({each.id, each.state(), terms.user.empty() ? "-" : terms.user, each.node,
-                   is_stored ? "persistent" : "clean",
-                   is_stored ? std::to_string(each.session.delivery.subscriptions.size()) : "-",
-                   is_stored ? std::to_string(each.backlog) : "-"});
+std::string mqtt_clients_table(const std::vector<MqttClientInfo>& clients, Display display) {
+    Table table({"CLIENT", "STATE", "USER", "NODE", "SESSION", "SUBSCRIPTIONS", "BACKLOG", "ADDRESS", "CONNECTED",
+                 "LEFT", "REASON"});
+    const auto cell = [](const std::string& text) { return text.empty() ? "-" : text; };
+    for (const MqttClientInfo& each : clients) {
+        const bool is_stored = each.expiry_s > 0, shows_cut = each.is_backlog_cut && display != Display::pipe;
+        table.row({each.id, each.state, cell(each.user), each.node,
+                   is_stored                  ? "persistent"
+                   : each.state == "departed" ? "-"
+                                              : "clean",
+                   is_stored ? std::to_string(each.subscriptions.size()) : "-",
+                   is_stored ? std::to_string(each.backlog) + (shows_cut ? "+" : "") : "-", cell(each.address),
+                   time_cell(each.connected_ms), time_cell(each.disconnected_ms), cell(each.disconnect_reason)});
     }
     return table.text(display);
 }
 
-template <class Work>
-int with_mqtt_client(const Context& context, const std::string& id, const std::string& verb, Work work) {
+// `found` begins with the client, if the mesh has it.
+template <class Client, class Work>
+int with_mqtt_client(const Context& context, const Result<std::vector<Client>>& found, const std::string& id,
+                     const std::string& verb, Work work) {
     const std::string what = verb + " client " + std::string(excerpt(id));
-    MqttClients clients(context);
-    if (const Status status = clients.load(); !status.ok()) return report_failure(context, what, status);
-    const std::optional<mqtt::StoredClient> client = clients.find(id);
-    if (!client) {
+    if (!found.ok()) return report_failure(context, what, found.status());
+    if (found->empty() || found->front().id != id) {
         complain("cannot " + printable(what) + ": the mesh has no such session; `sedge mqtt client list` shows them");
         return kRefused;
     }
-    const Result<std::string> text = work(clients, *client);
+    const Result<std::string> text = work(found->front());
     if (!text.ok()) return report_failure(context, what, text.status());
     return print(*text) ? kDone : kLeftUndone;
 }
 
 int take_mqtt_client(const Context& context, const std::string& id, bool ends_session) {
-    return with_mqtt_client(context, id, ends_session ? "delete" : "disconnect",
-                            [&](MqttClients& clients, const mqtt::StoredClient& client) -> Result<std::string> {
-                                const bool changes = ends_session || client.session.terms.is_connected;
-                                if (Status status = changes ? clients.take(client, ends_session) : Status{};
-                                    !status.ok())
-                                    return status;
-                                if (context.json) return mqtt_client_change_json(id, changes, JsonStyle::indented);
-                                return "client " + printable(id) +
-                                       (ends_session ? " deleted\n"
-                                        : changes    ? " disconnected\n"
-                                                     : " is not connected\n");
-                            });
+    MqttClients clients(context);
+    const auto take = [&](const mqtt::StoredClient& client) -> Result<std::string> {
+        const bool changes = ends_session || client.session.terms.is_connected;
+        if (Status status = changes ? clients.take(client, ends_session) : Status{}; !status.ok()) return status;
+        if (context.json) return mqtt_client_change_json(id, changes, JsonStyle::indented);
+        return "client " + printable(id) +
+               (ends_session ? " deleted\n"
+                : changes    ? " disconnected\n"
+                             : " is not connected\n");
+    };
+    return with_mqtt_client(context, clients.read(id, true), id, ends_session ? "delete" : "disconnect", take);
 }
 
 }  // namespace
 
 int mqtt_client_list(const Context& context, const MqttArguments& /*arguments*/) {
-    MqttClients clients(context);
-    if (const Status status = clients.load(); !status.ok())
-        return report_failure(context, "list the MQTT clients", status);
-    std::vector<mqtt::StoredClient> views;
-    for (const std::string& id : clients.ids()) {
-        if (auto view = clients.find(id)) views.push_back(std::move(*view));
-    }
-    if (!context.json) return print(mqtt_clients_table(views, context.display)) ? kDone : kLeftUndone;
-    return print(mqtt_clients_json(views, false, JsonStyle::indented)) ? kDone : kLeftUndone;
+    const auto clients = MqttClients(context).list({}, false);
+    if (!clients.ok()) return report_failure(context, "list the MQTT clients", clients.status());
+    if (!context.json) return print(mqtt_clients_table(*clients, context.display)) ? kDone : kLeftUndone;
+    return print(mqtt_clients_json(*clients, false, JsonStyle::indented)) ? kDone : kLeftUndone;
 }
 
 int mqtt_client_describe(const Context& context, const MqttArguments& arguments) {
-    return with_mqtt_client(
-        context, arguments.client_id, "describe",
-        [&](MqttClients& /*clients*/, const mqtt::StoredClient& client) -> Result<std::string> {
-            if (context.json) return mqtt_client_json(client, JsonStyle::indented);
-            Table table({"FILTER", "QOS"});
-            for (const auto& [filter, each] : client.session.delivery.subscriptions)
-                table.row({filter, std::to_string(static_cast<int>(each.qos))});
-            const std::string head = mqtt_clients_table({client}, context.display);
-            return client.session.delivery.subscriptions.empty() ? head : head + "\n" + table.text(context.display);
-        });
+    const auto describe = [&](const MqttClientInfo& client) -> Result<std::string> {
+        if (context.json) return mqtt_client_json(client, JsonStyle::indented);
+        Table table({"FILTER", "QOS"});
+        for (const auto& [filter, qos] : client.subscriptions) table.row({filter, std::to_string(qos)});
+        const std::string head = mqtt_clients_table({client}, context.display);
+        return client.subscriptions.empty() ? head : head + "\n" + table.text(context.display);
+    };
+    const std::string& id = arguments.client_id;
+    return with_mqtt_client(context, MqttClients(context).list(id, true), id, "describe", describe);
 }
 
 int mqtt_client_disconnect(const Context& context, const MqttArguments& arguments) {

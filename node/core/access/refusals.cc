@@ -4,6 +4,7 @@
 #include <string>
 
 #include "schema/request.h"
+#include "schema/topics/mqtt_topics.h"
 #include "schema/util/printable.h"
 #include "schema/util/shell_word.h"
 
@@ -46,6 +47,14 @@ std::string transaction_refusal(std::string_view user, bool is_user, const Need&
 
 }  // namespace
 
+Status lacks_device_list(std::string_view user) {
+    const Need need{Operation::read, ResourceKind::topic, kMqttSessionsTopic};
+    return {ErrorCode::not_authorized,
+            "user '" + std::string(user) + "' may not list the MQTT clients; the admin can allow it with `" +
+                allow_command(user, Operation::read, need) + "`",
+            ErrorReason::topic_permission};
+}
+
 Status lacks_permission(const UserDirectory& users, const Principal& principal, const Need& need) {
     if (!users.is_valid(principal)) return invalid_principal(principal);
     const std::string_view user = users.name_of(principal);
@@ -61,7 +70,7 @@ Status lacks_permission(const UserDirectory& users, const Principal& principal, 
     if (!is_legal) {
         // No command is suggested, because the command line would take a name such as "*" for a pattern.
         text.append("; besides, ").append(check_topic_name(need.name).message);
-    } else if (!is_user || (need.resource == ResourceKind::topic && need.name == kGroupsTopic)) {
+    } else if (!is_user || is_reserved_name(need.resource, need.name)) {
         text.append("; only the admin may");
     } else {
         text.append("; the admin can allow it with `");

@@ -23,5 +23,6 @@ Status lacks_key_permission(std::string_view user, const Need& need, std::option
 Status invalid_principal(const Principal& principal);
 Status needs_admin(const Principal& principal);
 Status needs_admin_for(std::string_view request);
+Status lacks_device_list(std::string_view user);
 
 }  // namespace sedge::node

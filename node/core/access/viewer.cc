@@ -4,6 +4,7 @@
 
 #include "schema/keys/key_permissions.h"
 #include "schema/request.h"
+#include "schema/topics/mqtt_topics.h"
 
 namespace sedge::node {
 
@@ -16,6 +17,13 @@ bool any_grants(const std::vector<Permission>& permissions, std::optional<Operat
                 std::string_view name) {
     return std::ranges::any_of(permissions,
                                [&](const Permission& granted) { return concerns(granted, operation, resource, name); });
+}
+
+bool Viewer::may_list_devices() const {
+    return is_unrestricted || std::ranges::any_of(permissions, [](const Permission& each) {
+               return each.pattern == kMqttSessionsTopic && each.key.empty() &&
+                      concerns(each, Operation::read, ResourceKind::topic, kMqttSessionsTopic);
+           });
 }
 
 }  // namespace sedge::node

@@ -27,6 +27,8 @@ struct Viewer {
     }
     // Only the pattern "*" matches that name.
     bool may_see_all(ResourceKind resource) const { return may_see(resource, "*"); }
+    // It takes a permission that names the topic of MQTT sessions, which grants nothing else.
+    bool may_list_devices() const;
 };
 
 }  // namespace sedge::node

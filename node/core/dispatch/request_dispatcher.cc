@@ -121,6 +121,9 @@ auto RequestDispatcher::gateway_handlers(const Now& now, const ConnectionId& fro
         [&](const OneOf<FindMqttTopicRequest, ReadMqttRetainedRequest> auto& body) {
             if (admit_other(from, id)) to_.mqtt_messages.on_request(now, from, id, body);
         },
+        [&](const ListMqttClientsRequest& body) {
+            if (admit_other(from, id)) to_.devices.on_request(from, id, body);
+        },
         [&](const ListMqttRulesRequest& body) {
             if (admit_other(from, id)) to_.mqtt_rules.on_request(now, from, id, body);
         },

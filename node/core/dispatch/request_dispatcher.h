@@ -10,6 +10,7 @@
 #include "node/core/balance/balancer.h"
 #include "node/core/base/core_context.h"
 #include "node/core/compaction/compact_service.h"
+#include "node/core/devices/device_lists.h"
 #include "node/core/groups/group_service.h"
 #include "node/core/health/diagnostics_service.h"
 #include "node/core/health/health_service.h"
@@ -64,6 +65,7 @@ struct RequestReceivers {
     KeyDigests& digests;
     ZmqEntries& plain_sockets;
     Sites& sites;
+    DeviceLists& devices;
 };
 
 class RequestDispatcher {

@@ -5,6 +5,7 @@
 #include "node/gateway/http_api/http_limits.h"
 #include "node/gateway/http_api/routes.h"
 #include "node/gateway/session/fetching.h"
+#include "schema/mqtt/client_page.h"
 #include "schema/mqtt/retained_record.h"
 #include "schema/msgpack.h"
 #include "schema/text/mqtt_json.h"
@@ -15,118 +16,8 @@ namespace {
 
 using sedge::mqtt::StoredClient;
 
-// Keeps the sessions of a range of ids while their topic is read. The range shrinks so that they fit one page.
-class SessionPage {
-  public:
-    // `first` is a client id.
-    SessionPage(std::string_view first, std::size_t limit)
-        : first_(std::string(sedge::mqtt::kClientIdPrefix).append(first)), limit_(limit) {}
-
-    // Takes the response to a fetch at position().
-    Status read(const Reply& reply) {
-        if (const ErrorResponse* error = reply.error()) {
-            const auto next = end_of_gap(error->status.code, error->next_offset, position_);
-            position_ = next.value_or(position_);
-            return next ? Status{} : error->status;
-        }
-        BatchCursor batches(reply.frames);
-        while (batches.next()) {
-            (void)for_each_record(batches.bytes(), [this](Offset offset, const RecordView& record) {
-                if (offset >= position_) add(record);
-                return true;
-            });
-            position_ = std::max(position_, batches.header().end_offset());
-        }
-        return batches.status();
-    }
-    Offset position() const { return position_; }
-    // The client id at which the next page begins; nothing if there is none.
-    std::optional<std::string> next() const {
-        return beyond_.empty() ? std::nullopt : std::optional(beyond_.substr(sedge::mqtt::kClientIdPrefix.size()));
-    }
-    std::vector<StoredClient> clients() const {
-        std::vector<StoredClient> found;
-        for (const auto& [id, rows] : rows_.sessions()) {
-            if (auto client = sedge::mqtt::find_client(rows_, id.substr(sedge::mqtt::kClientIdPrefix.size())))
-                found.push_back(std::move(*client));
-        }
-        for (StoredClient& client : found) sedge::mqtt::add_new_topics(client, seams_);
-        return found;
-    }
-
-  private:
-    void add(const RecordView& record) {
-        const auto key = sedge::mqtt::decode_session_key(as_text(record.key.value_or(ByteView())));
-        if (key && key->id.starts_with(sedge::mqtt::kSeamIdPrefix) && record.value) {
-            if (auto seam = sedge::mqtt::decode_seam(*record.value)) seams_.push_back(std::move(*seam));
-        }
-        if (!key || !key->id.starts_with(sedge::mqtt::kClientIdPrefix) || key->id < first_) return;
-        if (!beyond_.empty() && key->id >= beyond_) return;
-        rows_.apply(*key, record.value);
-        while (rows_.sessions().size() > limit_ ||
-               (rows_.sessions().size() > 1 && rows_.size_bytes() > http_limits::kMaxReadBytes)) {
-            beyond_ = rows_.sessions().rbegin()->first;
-            rows_.erase(beyond_);
-        }
-    }
-
-    const std::string first_;
-    const std::size_t limit_;
-    std::string beyond_;
-    sedge::mqtt::SessionRows rows_;
-    std::vector<sedge::mqtt::Seam> seams_;
-    Offset position_;
-};
-using SessionPageRef = std::shared_ptr<SessionPage>;
-
-void read_sessions(ApiCall& call, const SessionPageRef& page, const ApiCall::Task& then) {
-    const auto on_reply = [&call, page, then](const Reply& reply) {
-        if (const Status status = page->read(reply); !status.ok())
-            return status.code == ErrorCode::unknown_topic ? then() : call.fail(status);
-        const auto* fetched = std::get_if<FetchResponse>(&reply.body);
-        const bool is_at_end =
-            fetched != nullptr && page->position() >= fetched->stable_end.value_or(fetched->high_watermark);
-        is_at_end ? then() : read_sessions(call, page, then);
-    };
-    call.send(fetch_of(kMqttSessionsTopic, PartitionIndex{}, page->position(), http_limits::kDefaultReadBytes, 0),
-              on_reply);
-}
-
-// A topic that cannot be described counts as empty.
-void count_backlogs(ApiCall& call, std::vector<StoredClient> found,
-                    const std::function<void(const std::vector<StoredClient>&)>& then) {
-    const auto clients = std::make_shared<std::vector<StoredClient>>(std::move(found));
-    const auto topics = std::make_shared<sedge::mqtt::TopicsByName>();
-    std::vector<std::string> names;
-    for (const StoredClient& client : *clients) {
-        for (const auto& cursor : client.session.delivery.cursors) {
-            if (topics->try_emplace(cursor.topic).second) names.push_back(cursor.topic);
-        }
-    }
-    const auto describe = [&call, topics, names](std::size_t index, const ApiCall::Task& done) {
-        call.send(DescribeTopicRequest{names[index]}, [topics, name = names[index], done](const Reply& reply) {
-            if (const auto* described = std::get_if<TopicResponse>(&reply.body)) (*topics)[name] = described->topic;
-            done();
-        });
-    };
-    call.for_each(names.size(), describe, [clients, topics, then] {
-        for (StoredClient& client : *clients) client.backlog = sedge::mqtt::backlog_of(client, *topics);
-        then(*clients);
-    });
-}
-
-// A range may turn out to hold only sessions that have ended.
-void list_mqtt_clients_from(ApiCall& call, std::string_view first, std::size_t limit) {
-    const auto page = std::make_shared<SessionPage>(first, 2 * http_limits::kMaxPageItems);
-    read_sessions(call, page, [&call, page, limit] {
-        std::vector<StoredClient> clients = page->clients();
-        const std::optional<std::string> next = page->next();
-        if (clients.empty() && next) return list_mqtt_clients_from(call, *next, limit);
-        const bool has_more = next || clients.size() > limit;
-        if (clients.size() > limit) clients.resize(limit);
-        count_backlogs(call, std::move(clients),
-                       [&call, has_more](const auto& counted) { call.respond(mqtt_clients_json(counted, has_more)); });
-    });
+void respond_without_client(ApiCall& call) {
+    call.respond(error_response({ErrorCode::bad_request, "the mesh has no session of this MQTT client"}, 404));
 }
 
 void list_mqtt_clients(ApiCall& call) {
@@ -134,29 +25,36 @@ void list_mqtt_clients(ApiCall& call) {
     if (!first.empty()) first.push_back('\0');
     const std::uint64_t limit =
         call.arguments().number("limit", 1, http_limits::kMaxPageItems).value_or(http_limits::kDefaultPageItems);
-    list_mqtt_clients_from(call, first, static_cast<std::size_t>(limit));
-}
-
-void with_mqtt_client(ApiCall& call, const std::function<void(StoredClient, Offset position)>& then) {
-    const auto page = std::make_shared<SessionPage>(call.name(), 1);
-    read_sessions(call, page, [&call, page, then] {
-        std::vector<StoredClient> clients = page->clients();
-        if (!clients.empty() && clients.front().id == call.name())
-            return then(std::move(clients.front()), page->position());
-        call.respond(error_response({ErrorCode::bad_request, "the mesh has no session of this MQTT client"}, 404));
-    });
+    call.ask<MqttClientsResponse>(
+        ListMqttClientsRequest{first, static_cast<std::uint32_t>(limit)},
+        [&call](const MqttClientsResponse& page) { call.respond(mqtt_clients_json(page.clients, page.more)); });
 }
 
 void describe_mqtt_client(ApiCall& call) {
-    with_mqtt_client(call, [&call](StoredClient client, Offset /*position*/) {
-        count_backlogs(call, {std::move(client)},
-                       [&call](const auto& counted) { call.respond(mqtt_client_json(counted.front())); });
+    call.ask<MqttClientsResponse>(ListMqttClientsRequest{call.name(), 1}, [&call](const MqttClientsResponse& page) {
+        if (page.clients.empty() || page.clients.front().id != call.name()) return respond_without_client(call);
+        call.respond(mqtt_client_json(page.clients.front()));
     });
+}
+
+void read_mqtt_client(ApiCall& call, const std::shared_ptr<sedge::mqtt::ClientPage>& page,
+                      const std::function<void(const StoredClient&, Offset position)>& then) {
+    const auto on_reply = [&call, page, then](const Reply& reply) {
+        const Result<bool> is_at_end = page->read(reply.body, reply.frames);
+        if (!is_at_end.ok()) return call.fail(is_at_end.status());
+        if (!*is_at_end) return read_mqtt_client(call, page, then);
+        const std::vector<StoredClient> clients = page->clients();
+        if (clients.empty() || clients.front().id != call.name()) return respond_without_client(call);
+        then(clients.front(), page->position());
+    };
+    call.send(fetch_of(kMqttSessionsTopic, PartitionIndex{}, page->position(), http_limits::kDefaultReadBytes, 0),
+              on_reply);
 }
 
 template <bool kEndsSession>
 void take_mqtt_client(ApiCall& call) {
-    with_mqtt_client(call, [&call](const StoredClient& client, Offset position) {
+    const auto page = std::make_shared<sedge::mqtt::ClientPage>(call.name(), 1);
+    read_mqtt_client(call, page, [&call](const StoredClient& client, Offset position) {
         if (!kEndsSession && !client.session.terms.is_connected)
             return call.respond(mqtt_client_change_json(call.name(), false));
         ProduceRequest request;

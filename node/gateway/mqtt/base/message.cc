@@ -15,8 +15,6 @@ namespace sedge::gateway::mqtt {
 namespace {
 
 constexpr std::string_view kHeaderPrefix = "mqtt.";
-constexpr std::string_view kQosHeader = "mqtt.qos";
-constexpr std::string_view kNoLocalHeader = "mqtt.no_local";
 constexpr std::string_view kFormatHeader = "mqtt.payload_format";
 constexpr std::string_view kContentTypeHeader = "mqtt.content_type";
 constexpr std::string_view kResponseTopicHeader = "mqtt.response_topic";
