@@ -151,7 +151,8 @@ struct Broker::Parts {
     TopicDescriber describer{options, cluster, directory};
     TopicProposer proposer{responder, cluster, voters};
     MqttRules mqtt_rules{context, responder, writes, cluster, voters, voter_lookups};
-    TopicManager topics{context, responder, writes, cluster, directory, describer, proposer, mqtt_rules, events};
+    TopicManager topics{context,   responder, writes,     cluster,    directory,
+                        describer, proposer,  mqtt_rules, authorizer, events};
     MoveReporter move_reporter{catalogue, replicas.counters(), effects.remarks};
     RetentionEnforcer retention{options, catalogue, writes, clock, appender};
     SpaceReclaimer reclaimer{context, writes, appender};

@@ -263,10 +263,24 @@ Status Authorizer::logged(const ConnectionId& from, std::string_view request, St
     return status;
 }
 
+std::uint64_t Authorizer::user_of(const ConnectionId& from) const {
+    if (!from.is_client()) return from.stamp.user;
+    return from.principal.kind == Principal::Kind::anonymous ? FairShares::kNoUser : owner_hash(name_of(from));
+}
+
+Viewer Authorizer::viewer_of_user(std::uint64_t user) const {
+    const std::string_view name = users_.name_with_hash(user);
+    return name.empty() ? Viewer{} : Viewer{false, std::string(name), users_.permissions_of(name)};
+}
+
 std::optional<ConnectionId> Authorizer::with_member_owner(const ConnectionId& from, const RequestBody& request) const {
     if (!from.is_client() || from.principal.kind == Principal::Kind::anonymous) return std::nullopt;
     const std::vector<NamedMember> members = members_named_by(request);
-    if (members.empty()) return std::nullopt;
+    const auto needs_share = []<class Body>(const Body& /*body*/) {
+        return OneOf<Body, CommitOffsetsRequest, JoinGroupRequest, GroupHeartbeatRequest, InitTransactionsRequest,
+                     AddToTransactionRequest, EndTransactionRequest>;
+    };
+    if (members.empty() && !std::visit(needs_share, request)) return std::nullopt;
     ConnectionId stamped = from;
     stamped.stamp.user = owner_hash(users_.name_of(from.principal));
     stamped.stamp.view = users_.view_of(from.principal);

@@ -50,6 +50,10 @@ class Authorizer {
     }
     std::string_view name_of(const ConnectionId& from) const { return users_.name_of(from.principal); }
     Viewer viewer_of(const ConnectionId& from) const { return users_.viewer_of(from.principal); }
+    // As FairShares names the sender.
+    std::uint64_t user_of(const ConnectionId& from) const;
+    // The permissions of such a user; none if it is unknown. It searches all users.
+    Viewer viewer_of_user(std::uint64_t user) const;
     Quota quota_of(const ConnectionId& from) const { return users_.quota_of(from.principal); }
 
     // For a request that has waited, and whose permission may have been removed since. `request` is the API's name.

@@ -4,6 +4,7 @@
 
 #include "node/core/access/member_owner.h"
 #include "schema/keys/key_permissions.h"
+#include "schema/util/owner_hash.h"
 
 namespace sedge::node {
 namespace {
@@ -159,6 +160,12 @@ std::string_view UserDirectory::name_of(const Principal& principal) const {
     }
     const Entry* entry = find(principal);
     return entry == nullptr ? std::string_view() : entry->first;
+}
+
+std::string_view UserDirectory::name_with_hash(std::uint64_t hash) const {
+    const auto found =
+        std::ranges::find_if(users_, [hash](const Entry& each) { return owner_hash(each.first) == hash; });
+    return found == users_.end() ? std::string_view() : found->first;
 }
 
 Quota UserDirectory::quota_of(const Principal& principal) const {

@@ -60,6 +60,8 @@ class UserDirectory {
     bool is_valid(const Principal& principal) const;
     // Empty for a user that is no longer valid.
     std::string_view name_of(const Principal& principal) const;
+    // The user with this owner_hash(), or nothing. It searches all users.
+    std::string_view name_with_hash(std::uint64_t hash) const;
     Quota quota_of(const Principal& principal) const;
 
     // True for the admin, and for every client of a node without keys.

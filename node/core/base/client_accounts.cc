@@ -56,12 +56,21 @@ void ClientAccounts::on_taken(const ConnectionId& client, std::size_t bytes) {
     forget_if_settled(found);
 }
 
+std::uint64_t ClientAccounts::holder_of(const ConnectionId& client) const {
+    if (!limits_.has_users) return FairShares::kNoUser;
+    if (client.is_forwarded() && client.stamp.user != 0) return client.stamp.user;
+    return client.principal.kind == Principal::Kind::user ? client.principal.credential : FairShares::kExempt;
+}
+
 bool ClientAccounts::begin_wait(const ConnectionId& client) {
-    if (waiting_ >= limits_.waiting) return false;
+    const std::uint64_t holder = holder_of(client);
+    if (!shares_.admits({"waiting_fetches", limits_.waiting, waiting_}, holder, [&] { return waits_.of(holder); })) return false;
     const std::size_t shared = limits_.waiting - limits_.waiting / kFirstWaitsPart;
     const std::size_t share = (shared - std::min(shared, waiting_)) / kWaitingShares;
     Account& account = accounts_[client];
     if (account.waiting > 0 && account.waiting >= std::min(limits_.waiting_per_connection, share)) return false;
+    if (account.waiting == 0) account.holder = holder;
+    waits_.add(account.holder, 1);
     ++account.waiting;
     ++waiting_;
     return true;
@@ -70,6 +79,7 @@ bool ClientAccounts::begin_wait(const ConnectionId& client) {
 void ClientAccounts::end_wait(const ConnectionId& client) {
     const auto found = accounts_.find(client);
     assert(found != accounts_.end() && found->second.waiting > 0);
+    waits_.remove(found->second.holder, 1);
     --found->second.waiting;
     --waiting_;
     forget_if_settled(found);

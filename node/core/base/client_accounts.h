@@ -11,6 +11,7 @@
 #include <unordered_map>
 
 #include "node/core/base/effects.h"
+#include "schema/util/fair_shares.h"
 
 namespace sedge::node {
 
@@ -21,6 +22,7 @@ class ClientAccounts {
         std::size_t reply_bytes = 0;
         std::size_t waiting_per_connection = 0;
         std::size_t waiting = 0;
+        bool has_users = false;
     };
     // Whoever has less than this outstanding may always store records and ask small questions.
     static constexpr std::size_t kFloorBytes = 64u << 10;
@@ -54,6 +56,12 @@ class ClientAccounts {
     // A request that waits: false if too many do. Each true is followed by one end_wait().
     bool begin_wait(const ConnectionId& client);
     void end_wait(const ConnectionId& client);
+    // Whose share the client's waiting requests count against: its credential, or the user that a forwarding node has named.
+    std::uint64_t holder_of(const ConnectionId& client) const;
+    std::uint64_t waiting_of(std::uint64_t holder) const { return waits_.of(holder); }
+    // For all limits of the core.
+    FairShares& shares() { return shares_; }
+    const FairShares& shares() const { return shares_; }
 
     std::size_t outstanding_bytes() const { return outstanding_bytes_; }
     std::size_t waiting() const { return waiting_; }
@@ -63,6 +71,7 @@ class ClientAccounts {
     struct Account {
         std::size_t outstanding_bytes = 0;
         std::size_t waiting = 0;
+        std::uint64_t holder = 0;
     };
     // The parts of a request are charged to the request's sender.
     struct SameClient {
@@ -79,6 +88,8 @@ class ClientAccounts {
     Accounts accounts_;  // looked up, never iterated
     std::size_t outstanding_bytes_ = 0;
     std::size_t waiting_ = 0;
+    Holdings waits_;
+    FairShares shares_;
     std::uint64_t releases_ = 0;
     std::map<NodeId, std::size_t> peer_backlogs_, sent_to_peers_;
     std::map<NodeId, std::size_t> held_for_peers_;  // the outstanding bytes of the requests that each has forwarded

@@ -32,6 +32,7 @@ enum class Names : std::uint8_t {
     any_topic,
     transaction,  // a topic and a transactional id
     limit,        // see LimitRow::holder
+    user,         // which only the admin may see
 };
 
 struct HealthRow {
@@ -102,6 +103,7 @@ inline constexpr std::array kRows{
     // Limits
     HealthRow{"at_limit", Severity::problem, Witness::node, Names::limit, true},
     HealthRow{"near_limit", Severity::notice, Witness::node, Names::limit, false, kFeatureLevel3},
+    HealthRow{"user_over_share", Severity::notice, Witness::node, Names::user, false, kFeatureLevel4},
     // Listeners
     HealthRow{"certificate_expired", Severity::problem, Witness::node, Names::nothing},
     HealthRow{"certificate_expiring", Severity::notice, Witness::node, Names::nothing, false, kFeatureLevel3},

@@ -81,6 +81,7 @@ struct LimitUse {
     bool may_be_full = false;
     // From the shell only: a count that grows with each rejection. The core's parts call LimitListener instead.
     std::uint64_t rejections = 0;
+    std::uint64_t over_share = 0;  // likewise; see FairShares::over_share()
 
     // Keeps the fuller of this use and another holder's.
     void raise(std::uint64_t other_used, std::string_view other_holder) {

@@ -137,7 +137,8 @@ Status GroupCoordinator::join(const std::string& name, const GroupHeartbeatReque
     GroupMembers members = store_.group(name).members;
     if (const std::string* holder = members.holder_of(request.instance)) return replace_static(name, *holder, request, owner);
     if (Status status = eviction_.admit(name); !status.ok()) return status;
-    if (store_.usage().members >= store_.limits().members) return store_.reject_at(LimitId::group_members);
+    if (!store_.admits(LimitId::group_members, store_.limits().members, store_.usage().members, 1, &ConsumerGroup::member_count))
+        return store_.reject_at(LimitId::group_members);
     if (members.by_id.size() >= limits::kMaxGroupMembers)
         return {ErrorCode::busy, "group '" + name + "' has " + std::to_string(limits::kMaxGroupMembers) + " members already"};
     GroupMember member;
@@ -223,7 +224,8 @@ bool GroupCoordinator::has_room_for(const GroupMembers& members, const std::stri
     const auto before = room_taken_.find(name);
     const std::size_t own = before == room_taken_.end() ? 0 : before->second;
     const std::size_t wanted = room_wanted(members);
-    return wanted <= own || room_taken_in_all_ - own + wanted <= store_.limits().partitions;
+    return wanted <= own || store_.admits(LimitId::group_partitions, store_.limits().partitions, room_taken_in_all_, wanted - own,
+                                          [](const ConsumerGroup& each) { return room_taken_by(each.members); });
 }
 
 std::optional<Buffer> GroupCoordinator::share(GroupMembers members, const FindPartitions& find, bool wants_more) const {

@@ -50,9 +50,20 @@ Status GroupEviction::admit(std::string_view group, std::size_t more_offsets, st
     if (!more.any()) return {};
     Amounts excess = excess_with(more);
     choose(excess, group);
-    if (more.groups > 0 && excess.groups > 0) return store_.reject_at(LimitId::groups);
-    if (more.offsets > 0 && excess.offsets > 0) return store_.reject_at(LimitId::group_offsets);
-    if (more.bytes > 0 && excess.bytes > 0) return store_.reject_at(LimitId::group_metadata);
+    const GroupLimits& most = store_.limits();
+    const GroupUsage& used = store_.usage();
+    const auto one = [](const ConsumerGroup& /*each*/) { return 1U; };
+    const auto offsets = [](const ConsumerGroup& each) { return each.committed.size(); };
+    if (more.groups > 0 && excess.groups > 0 &&
+        !store_.admits(LimitId::groups, most.groups, store_.groups().size(), 1, one))
+        return store_.reject_at(LimitId::groups);
+    if (more.offsets > 0 && excess.offsets > 0 &&
+        !store_.admits(LimitId::group_offsets, most.offsets, used.offsets, more.offsets, offsets))
+        return store_.reject_at(LimitId::group_offsets);
+    if (more.bytes > 0 && excess.bytes > 0 &&
+        !store_.admits(LimitId::group_metadata, most.metadata_bytes, used.metadata_bytes, more.bytes,
+                       &ConsumerGroup::metadata_bytes))
+        return store_.reject_at(LimitId::group_metadata);
     return {};
 }
 

@@ -220,6 +220,8 @@ void GroupLog::on_request(Now now, Topic& topic, const ConnectionId& from, const
         if (!status.ok()) return responder_.reject(from, request.correlation_id, std::move(status));
     }
     GroupRoom capacity = ensure_capacity(now, topic, purpose_of(request.body));
+    const std::uint64_t user = from.stamp.user;
+    capacity.share = {&responder_.accounts().shares(), user, [this, user] { return authorizer_.viewer_of_user(user); }};
     GroupCoordinator::Asker asker{from, request.correlation_id};
     if (cluster_.feature_level() < kFeatureLevel3) asker.from.stamp.user = 0;  // no member gets an owner yet
     term_.are_commits_awaited = may_reveal_commits(request.body);

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "node/core/base/effects.h"
+#include "node/core/groups/asker_share.h"
 #include "node/core/groups/group_listener.h"
 #include "node/core/groups/group_records.h"
 #include "node/core/log/catalogue.h"
@@ -36,6 +37,7 @@ struct GroupRoom {
     std::size_t record_bytes = SIZE_MAX;
     Status refusal{};
     Status new_forms{};  // an error while the mesh is below feature level 2
+    AskerShare share{};
     bool has_all() const { return record_bytes == SIZE_MAX; }
 };
 
@@ -84,6 +86,11 @@ class GroupStore {
     // Reports that a request is rejected at this limit, and returns its error. The limits of members free themselves
     // when sessions end, so clients retry theirs. The others need a person, so clients show theirs at once.
     Status reject_at(LimitId limit) const;
+    // Whether the user of the running call may have `more` of a limit, of which each group takes `amount_of`.
+    template <class Amount>
+    bool admits(LimitId limit, std::size_t most, std::size_t used, std::size_t more, Amount amount_of) const {
+        return room_.share.admits({limit_row(limit).name, most, used, more}, ResourceKind::group, groups_, amount_of);
+    }
 
     // Applies a record that is in the log already. False: it is malformed, and nothing has changed.
     bool apply(std::string_view name, ByteView value);

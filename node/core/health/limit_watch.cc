@@ -139,6 +139,17 @@ void LimitWatch::add_problems(Now now, std::vector<HealthProblem>& all) const {
         if (!rejects && use.ratio() < kNoticeRatio) continue;
         all.push_back({rejects ? HealthKind("at_limit") : HealthKind("near_limit"), std::string(limit_row(use.id).name),
                        limit_use_text(use, rejects)});
+        const LimitRow& row = limit_row(use.id);
+        const std::uint64_t user =
+            use.over_share != 0 ? use.over_share : responder_.accounts().shares().over_share(row.name);
+        if (!rejects || user == FairShares::kNoUser) continue;
+        std::string_view name = users_.name_with_hash(user);
+        if (name.empty()) name = users_.name_of({Principal::Kind::user, user});
+        if (name.empty()) continue;
+        all.push_back({HealthKind("user_over_share"), std::string(row.name),
+                       "user '" + std::string(name) +
+                           "' holds more than its share of this limit, and gets no more. Users that hold little still "
+                           "get a reserve"});
     }
 }
 

@@ -28,7 +28,7 @@ bool is_hidden_problem(const HealthProblem& problem, const Viewer& viewer) {
 // For a problem that the viewer sees.
 bool has_hidden_message(const HealthProblem& problem, const Viewer& viewer) {
     const HealthRow* row = find_health_row(problem.kind);
-    if (row == nullptr) return true;
+    if (row == nullptr || row->names == Names::user) return true;
     if (row->names == Names::transaction) return !viewer.may_see_all(ResourceKind::transaction);
     if (row->names == Names::sources) {
         std::vector<Permission> whole = viewer.permissions;

@@ -8,6 +8,7 @@
 //   offsets sent by links       1/64   those that do not fit are not stored
 //
 // Producers (log_appender.cc), open transactions (open_transactions.cc) and gaps (offset_gaps.cc) have shares too.
+// Partitions and cursors may take an eighth more; see FairShares.
 #pragma once
 
 #include <cstdint>

@@ -23,7 +23,7 @@ Responder::Responder(const BrokerOptions& options, const Lifecycle& lifecycle, P
       peers_(peers),
       effects_(effects),
       accounts_({options.max_reply_bytes_per_connection, options.max_reply_bytes,
-                 options.max_waiting_fetches_per_connection, options.max_waiting_fetches}) {}
+                 options.max_waiting_fetches_per_connection, options.max_waiting_fetches, options.security.has_keys}) {}
 
 Send Responder::encode(const ConnectionId& to, std::uint64_t correlation_id, const ResponseBody& body) {
     Send send{to, {}, {}, 0};

@@ -13,6 +13,9 @@
 namespace sedge::node {
 namespace {
 
+// The target learns the user of a long poll, for its share there, only if it has more than these.
+constexpr std::uint64_t kUnnamedLongPolls = 16;
+
 bool is_idempotent_batch(const Request& request, const std::vector<SharedBytes>& frames) {
     const ByteView body = frames.size() > 1 ? frames[1].view() : frames[0].view().subspan(request.header_bytes);
     if (body.empty()) return false;
@@ -20,26 +23,25 @@ bool is_idempotent_batch(const Request& request, const std::vector<SharedBytes>&
     return batch.ok() && batch->producer_id != ProducerId{};
 }
 
-ForwardFence::Deadline deadline_for(const ConnectionId& from, const Request& request,
+ForwardFence::Deadline deadline_for(const RequestStamp& stamp, const Request& request,
                                     const std::vector<SharedBytes>& frames) {
     using Deadline = ForwardFence::Deadline;
-    return std::visit(
-        Overloaded{
-            [&](const ProduceRequest& produce) {
-                if (produce.acks == Acks::none) return Deadline::none;
-                const bool may_be_late = from.stamp.expires_ms == 0 && is_idempotent_batch(request, frames);
-                return may_be_late ? Deadline::patient : Deadline::soon;
-            },
-            // A stamp travels only with a deadline.
-            [&](const OneOf<FetchRequest, FetchManyRequest, ListOffsetsRequest, OriginCursorsRequest,
-                            OriginHistoryRequest, ListGroupsRequest, DescribeGroupRequest, ListTransactionsRequest,
-                            ClassicHeartbeatRequest, DiagnosticsRequest> auto&) {
-                const bool has_stamp = from.stamp.is_ordered() || from.stamp.user != 0 || from.stamp.fence.is_set();
-                return has_stamp ? Deadline::patient : Deadline::none;
-            },
-            [](const auto&) { return Deadline::soon; },
-        },
-        request.body);
+    return std::visit(Overloaded{
+                          [&](const ProduceRequest& produce) {
+                              if (produce.acks == Acks::none) return Deadline::none;
+                              const bool may_be_late = stamp.expires_ms == 0 && is_idempotent_batch(request, frames);
+                              return may_be_late ? Deadline::patient : Deadline::soon;
+                          },
+                          // A stamp travels only with a deadline.
+                          [&](const OneOf<FetchRequest, FetchManyRequest, ListOffsetsRequest, OriginCursorsRequest,
+                                          OriginHistoryRequest, ListGroupsRequest, DescribeGroupRequest,
+                                          ListTransactionsRequest, ClassicHeartbeatRequest, DiagnosticsRequest> auto&) {
+                              const bool has_stamp = stamp.is_ordered() || stamp.user != 0 || stamp.fence.is_set();
+                              return has_stamp ? Deadline::patient : Deadline::none;
+                          },
+                          [](const auto&) { return Deadline::soon; },
+                      },
+                      request.body);
 }
 
 }  // namespace
@@ -65,8 +67,11 @@ Result<std::uint64_t> Forwarder::forward(Now now, const ConnectionId& from, cons
     assert(from.is_client());  // a request makes at most one hop
     assert(hop.expects_response || !is_long_poll);
     // Long polls may take only half of the capacity, so that waiting consumers cannot lock out producers.
+    ClientAccounts& accounts = responder_.accounts();
+    const Demand demand{"forwarded_fetches", mesh_limits::kMaxForwarded / 2, long_polls_};
+    const auto held = [&] { return accounts.waiting_of(accounts.holder_of(from)); };
     if (!has_capacity_for(1) || !fence_.has_capacity(hop.to) ||
-        (is_long_poll && long_polls_ >= mesh_limits::kMaxForwarded / 2))
+        (is_long_poll && !accounts.shares().admits(demand, accounts.holder_of(from), held)))
         return Status{ErrorCode::busy, "too many requests wait for other nodes; try again"};
     if (from.stamp.raises_epoch && !fence_.is_active())
         return Status{ErrorCode::not_leader, "this node does not know yet that all nodes are upgraded; try again"};
@@ -79,8 +84,10 @@ Result<std::uint64_t> Forwarder::forward(Now now, const ConnectionId& from, cons
         hop.expects_response
             ? track({hop.to, deadline_ms, from, request.correlation_id, is_long_poll, access_of(from, request.body)})
             : 0;
-    const auto deadline = ticket == 0 ? ForwardFence::Deadline::none : deadline_for(from, request, frames);
-    fence_.send(now, hop.to, {ticket, std::move(frames), deadline, from.stamp});
+    RequestStamp stamp = from.stamp;
+    if (is_long_poll && held() > kUnnamedLongPolls) stamp.user = authorizer_.user_of(from);
+    const auto deadline = ticket == 0 ? ForwardFence::Deadline::none : deadline_for(stamp, request, frames);
+    fence_.send(now, hop.to, {ticket, std::move(frames), deadline, stamp});
     ++sent_;
     return ticket;
 }

@@ -362,7 +362,9 @@ std::optional<Status> ProduceService::compare_cursor(const Call& call, const Top
             return reject_by_log(call, partition, std::move(status));
     }
     Status status = check_sparse_end(partition.end, batch.header);
-    if (status.ok()) status = appender_.origins().admit(partition, step, cluster_.smallest_segment_bytes());
+    if (status.ok())
+        status = appender_.origins().admit(partition, step, cluster_.smallest_segment_bytes(), catalogue_,
+                                           responder_.accounts().shares(), sender.user);
     return status.ok() ? std::nullopt : std::optional(std::move(status));
 }
 

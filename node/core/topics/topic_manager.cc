@@ -107,7 +107,8 @@ Status check_internal_change(const AlterTopicRequest& request) {
 
 TopicManager::TopicManager(const CoreContext& context, Responder& responder, WriteQueue& writes, const Cluster& cluster,
                            const PartitionDirectory& directory, const TopicDescriber& describer,
-                           TopicProposer& proposer, const MqttRules& mqtt_rules, LimitListener& limits)
+                           TopicProposer& proposer, const MqttRules& mqtt_rules, const Authorizer& authorizer,
+                           LimitListener& limits)
     : options_(context.options),
       catalogue_(context.catalogue),
       random_(context.random),
@@ -118,6 +119,7 @@ TopicManager::TopicManager(const CoreContext& context, Responder& responder, Wri
       describer_(describer),
       proposer_(proposer),
       mqtt_rules_(mqtt_rules),
+      authorizer_(authorizer),
       limits_(limits) {}
 
 // --- Create ---
@@ -137,14 +139,15 @@ void TopicManager::on_create(Now now, const ConnectionId& from, std::uint64_t co
     topic.config.retention_ms = options_.default_retention_ms;
     topic.nodes = choose_ring(staying_members(cluster_.membership()), request.replicas, loads_of(catalogue_));
 
-    Status status = check_limits(request, std::set<std::string_view>(topic.nodes.begin(), topic.nodes.end()).size());
+    Status status =
+        check_limits(from, request, std::set<std::string_view>(topic.nodes.begin(), topic.nodes.end()).size());
     if (status.ok()) status = apply_config(request, topic.config);
     // A link passes it on, and must not stall at a mesh that is being upgraded.
     if (cluster_.feature_level() < kFeatureLevel3) topic.config.grown_from = kNeverGrown;
     if (status.ok() && !is_internal)
-        status = check_checkpoint_share(topic.partitions, topic.config.compacts ? topic.partitions : 0);
+        status = check_checkpoint_share(from, topic.partitions, topic.config.compacts ? topic.partitions : 0);
     if (status.ok()) status = check_feature_level(topic, topic);
-    if (status.ok()) status = check_register_capacity();
+    if (status.ok()) status = check_register_capacity(from);
     const RoomFor purpose = is_internal || holds_->takes_dead_letters(topic.name) ? RoomFor::sharing : RoomFor::records;
     const std::size_t bytes = kMaxDescriptionBytes + (topic.config.ancestors.empty() ? 0 : kMaxAncestorBytes);
     if (status.ok()) status = writes_.ensure_capacity(now, SegmentBudget::entry_bytes(bytes), purpose);
@@ -181,20 +184,38 @@ void TopicManager::propose_creation(Now now, const ConnectionId& from, std::uint
     proposer_.propose(now, from, correlation_id, {topic.name, std::move(change), std::move(then), topic.partitions});
 }
 
-Status TopicManager::check_limits(const CreateTopicRequest& request, std::size_t data_nodes) {
+TopicManager::Held TopicManager::held_by(const ConnectionId& from) const {
+    Held held{proposer_.being_created().topics, proposer_.being_created().partitions};
+    for (const auto& [name, topic] : catalogue_.topics()) {
+        if (!authorizer_.allows(from, {Operation::manage, ResourceKind::topic, name})) continue;
+        ++held.topics;
+        held.partitions += topic->partitions.size();
+        held.compacted += count_compacted_partitions(*topic);
+    }
+    return held;
+}
+
+bool TopicManager::admits(const ConnectionId& from, const Demand& demand,
+                          const std::function<std::uint64_t(const Held&)>& amount) {
+    return responder_.accounts().shares().admits(demand, authorizer_.user_of(from),
+                                                 [&] { return amount(held_by(from)); });
+}
+
+Status TopicManager::check_limits(const ConnectionId& from, const CreateTopicRequest& request, std::size_t data_nodes) {
     Status status = check_shape(request, data_nodes);
     if (is_internal_topic(request.topic)) return status;  // users' topics must not crowd out the nodes' own
-    if (proposer_.being_created().topics + catalogue_.size() >= limits::kMaxTopics) {
+    if (!admits(from, {"topics", limits::kMaxTopics, proposer_.being_created().topics + catalogue_.size()},
+                &Held::topics)) {
         if (status.ok()) status = {ErrorCode::invalid_config, "a mesh has at most 10000 topics; delete one first"};
         limits_.on_rejection(LimitId::topics, status.message);
     }
-    return status.ok() ? check_partition_limit(request.partitions) : status;
+    return status.ok() ? check_partition_limit(from, request.partitions) : status;
 }
 
-Status TopicManager::check_partition_limit(std::uint32_t more) {
+Status TopicManager::check_partition_limit(const ConnectionId& from, std::uint32_t more) {
     const std::size_t existing = proposer_.being_created().partitions + catalogue_.partitions();
     const std::size_t most = max_partitions(cluster_.smallest_segment_bytes());
-    if (existing + more <= most) return {};
+    if (admits(from, {"partitions", most, existing, more}, &Held::partitions)) return {};
     Status status{ErrorCode::invalid_config, "the nodes take at most " + std::to_string(most) + " partitions; " +
                                                  std::to_string(existing) + " are there"};
     limits_.on_rejection(LimitId::partitions, status.message);
@@ -202,7 +223,8 @@ Status TopicManager::check_partition_limit(std::uint32_t more) {
 }
 
 // Topics that are being created count as compacted if the new partitions are.
-Status TopicManager::check_checkpoint_share(std::uint64_t more, std::uint64_t more_compacted) {
+Status TopicManager::check_checkpoint_share(const ConnectionId& from, std::uint64_t more,
+                                            std::uint64_t more_compacted) {
     using namespace checkpoint_budget;
     const std::uint64_t pending = proposer_.being_created().partitions;
     std::uint64_t compacted = more_compacted == 0 ? 0 : more_compacted + pending;
@@ -210,7 +232,11 @@ Status TopicManager::check_checkpoint_share(std::uint64_t more, std::uint64_t mo
     const std::uint64_t bytes =
         (catalogue_.partitions() + pending + more) * kPartitionBytes + compacted * kCompactedBytes;
     const std::uint64_t most_bytes = partition_bytes(cluster_.smallest_segment_bytes());
-    if (bytes <= most_bytes) return {};
+    const auto bytes_of = [](const Held& held) {
+        return held.partitions * kPartitionBytes + held.compacted * kCompactedBytes;
+    };
+    const std::uint64_t more_bytes = bytes_of({0, more, more_compacted});
+    if (admits(from, {"partitions", most_bytes, bytes - more_bytes, more_bytes}, bytes_of)) return {};
     Status status{ErrorCode::invalid_config,
                   "the nodes take at most " + std::to_string(most_bytes / kPartitionBytes) + " partitions, or " +
                       std::to_string(most_bytes / (kPartitionBytes + kCompactedBytes)) +
@@ -243,8 +269,13 @@ std::uint32_t TopicManager::default_replicas(std::string_view topic) const {
     return std::clamp<std::uint32_t>(static_cast<std::uint32_t>(count), 1, wanted);
 }
 
-Status TopicManager::check_register_capacity() {
+Status TopicManager::check_register_capacity(const ConnectionId& from) {
     if (!cluster_.registers().is_full(max_register_bytes())) return {};
+    // The number of registers has no reserve. Most of their bytes are those of partitions.
+    const std::uint64_t used = cluster_.registers().used_bytes(max_register_bytes());
+    const auto share_of = [&](const Held& held) { return used * held.partitions / (catalogue_.partitions() + 1); };
+    if (!cluster_.registers().is_full(UINT64_MAX) && admits(from, {"registers", max_register_bytes(), used}, share_of))
+        return {};
     Status status{ErrorCode::invalid_config,
                   "the space for the metadata of topics and partitions is full: delete topics (the space returns "
                   "within seconds), "
@@ -342,7 +373,7 @@ void TopicManager::on_alter(Now now, const ConnectionId& from, std::uint64_t cor
     const auto mesh = change->reshapes() ? std::optional(snapshot_for(*topic)) : std::nullopt;
     TopicDescription trial = topic->description;
     Status status = apply_topic_change(*change, mesh, trial);
-    if (status.ok()) status = check_capacity_for(now, topic->description, trial);
+    if (status.ok()) status = check_capacity_for(from, now, topic->description, trial);
     if (!status.ok()) return responder_.reject(from, correlation_id, std::move(status));
 
     // The register may be ahead of this node's catalogue, so the change can still fail there.
@@ -413,18 +444,19 @@ Status TopicManager::check_feature_level(const TopicDescription& before, const T
             "(see: sedge cluster info)"};
 }
 
-Status TopicManager::check_capacity_for(Now now, const TopicDescription& before, const TopicDescription& after) {
+Status TopicManager::check_capacity_for(const ConnectionId& from, Now now, const TopicDescription& before,
+                                        const TopicDescription& after) {
     Status status = check_feature_level(before, after);
     const bool grows = after.partitions > before.partitions;
-    if (status.ok() && grows) status = check_partition_limit(after.partitions - before.partitions);
+    if (status.ok() && grows) status = check_partition_limit(from, after.partitions - before.partitions);
     if (status.ok() && (grows || (after.config.compacts && !before.config.compacts))) {
         const std::uint64_t compacted = count_compacted_partitions(*catalogue_.find(before.id));
-        status = check_checkpoint_share(after.partitions - before.partitions,
+        status = check_checkpoint_share(from, after.partitions - before.partitions,
                                         after.config.compacts ? after.partitions - compacted : 0);
     }
     const bool gains_ancestors = !after.config.ancestors.empty() && after.config.ancestors != before.config.ancestors;
     if (status.ok() && (grows || after.replicas > before.replicas || gains_ancestors))
-        status = check_register_capacity();
+        status = check_register_capacity(from);
     if (!status.ok()) return status;
     Buffer description;
     encode_topic(after, description);

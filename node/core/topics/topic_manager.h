@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "node/core/access/authorizer.h"
 #include "node/core/base/core_context.h"
 #include "node/core/base/limit_listener.h"
 #include "node/core/base/options.h"
@@ -29,7 +30,7 @@ class TopicManager final : public Part, public ProblemSource {
   public:
     TopicManager(const CoreContext& context, Responder& responder, WriteQueue& writes, const Cluster& cluster,
                  const PartitionDirectory& directory, const TopicDescriber& describer, TopicProposer& proposer,
-                 const MqttRules& mqtt_rules, LimitListener& limits);
+                 const MqttRules& mqtt_rules, const Authorizer& authorizer, LimitListener& limits);
     // Required before the first request.
     void connect(const LogHolds& holds) { holds_ = &holds; }
 
@@ -61,13 +62,22 @@ class TopicManager final : public Part, public ProblemSource {
         std::size_t ready = 0;  // this many of its first partitions were ready, and are not checked again
     };
 
-    Status check_limits(const CreateTopicRequest& request, std::size_t data_nodes);
-    Status check_partition_limit(std::uint32_t more);
+    // A user holds the topics that it may manage, and those that this node is creating.
+    struct Held {
+        std::uint64_t topics = 0, partitions = 0, compacted = 0;
+    };
+
+    Held held_by(const ConnectionId& from) const;
+    bool admits(const ConnectionId& from, const Demand& demand,
+                const std::function<std::uint64_t(const Held&)>& amount);
+    Status check_limits(const ConnectionId& from, const CreateTopicRequest& request, std::size_t data_nodes);
+    Status check_partition_limit(const ConnectionId& from, std::uint32_t more);
     // For so many more partitions, and so many more that are compacted, old or new.
-    Status check_checkpoint_share(std::uint64_t more, std::uint64_t more_compacted);
-    Status check_register_capacity();
+    Status check_checkpoint_share(const ConnectionId& from, std::uint64_t more, std::uint64_t more_compacted);
+    Status check_register_capacity(const ConnectionId& from);
     Status check_feature_level(const TopicDescription& before, const TopicDescription& after) const;
-    Status check_capacity_for(Now now, const TopicDescription& before, const TopicDescription& after);
+    Status check_capacity_for(const ConnectionId& from, Now now, const TopicDescription& before,
+                              const TopicDescription& after);
     std::uint32_t default_replicas(std::string_view topic) const;
     MeshSnapshot snapshot_for(const Topic& topic) const;
     std::uint64_t max_register_bytes() const;
@@ -87,6 +97,7 @@ class TopicManager final : public Part, public ProblemSource {
     const TopicDescriber& describer_;
     TopicProposer& proposer_;
     const MqttRules& mqtt_rules_;
+    const Authorizer& authorizer_;
     LimitListener& limits_;
     const LogHolds* holds_ = nullptr;
 

@@ -73,7 +73,8 @@ Status ClassicCoordinator::check_join(const JoinGroupRequest& request) const {
 
 // A promised id counts as a member.
 Status ClassicCoordinator::check_member_limits(std::string_view group) const {
-    if (store_.usage().members + promised_ids_ >= store_.limits().members)
+    if (!store_.admits(LimitId::group_members, store_.limits().members, store_.usage().members, promised_ids_ + 1,
+                       &ConsumerGroup::member_count))
         return store_.reject_at(LimitId::group_members);
     const auto found = timers_.find(group);
     const bool is_full = found != timers_.end() &&
@@ -303,7 +304,8 @@ Status ClassicCoordinator::change(std::uint64_t now_ms, std::string_view name, c
         if (value.size() + kClassicSlackBytes > most.record_bytes)
             return {ErrorCode::record_too_large, "the subscriptions and assignments of one group take at most " +
                                                      std::to_string(most.record_bytes) + " bytes"};
-        if (store_.usage().classic_bytes - group.classic_bytes + value.size() > most.classic_bytes)
+        if (!store_.admits(LimitId::group_subscriptions, most.classic_bytes, store_.usage().classic_bytes,
+                           value.size() - group.classic_bytes, &ConsumerGroup::classic_bytes))
             return store_.reject_at(LimitId::group_subscriptions);
     }
     // Each member's join changes the group, so whole records would make a rebalance quadratic in its members.

@@ -221,6 +221,9 @@ Status TransactionCoordinator::make_room_for_id() {
         if (oldest == nullptr || last_use(each) < last_use(*oldest)) oldest = &each;
     }
     if (oldest == nullptr) {
+        if (room_.share.admits({"transactional_ids", limits_.ids, table_.entries().size()}, ResourceKind::transaction,
+                               table_.entries(), [](const auto& /*entry*/) { return 1U; }))
+            return {};
         return {ErrorCode::busy, "the mesh has " + std::to_string(table_.entries().size()) +
                                      " transactional ids in use; reuse ids, or raise --max-transactional-ids"};
     }

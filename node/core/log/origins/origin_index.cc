@@ -29,10 +29,12 @@ bool OriginIndex::has_too_much_past(std::uint64_t segment_bytes) const {
     return past_bytes_ > checkpoint_budget::cursor_past_bytes(segment_bytes);
 }
 
-Status OriginIndex::admit(const Partition& partition, const CursorStep& step, std::uint64_t segment_bytes) const {
+Status OriginIndex::admit(const Partition& partition, const CursorStep& step, std::uint64_t segment_bytes,
+                          Catalogue& catalogue, FairShares& shares, std::uint64_t user) const {
     const OriginTable* table = partition.origins.get();
     if (table != nullptr && table->find(step) != nullptr) return {};
-    if (table != nullptr && table->size() >= limits::kMaxOriginsPerPartition) {
+    if (table != nullptr && !shares.admits({"partition_cursors", limits::kMaxOriginsPerPartition, table->size()}, user,
+                                           [&] { return table->held_by(user).first; })) {
         return {ErrorCode::invalid_config, "a partition takes copies from at most " +
                                                std::to_string(limits::kMaxOriginsPerPartition) +
                                                " source partitions; copy this one into another topic"};
@@ -40,7 +42,17 @@ Status OriginIndex::admit(const Partition& partition, const CursorStep& step, st
     // A topic may take only as much as is still free, so that its writers cannot block the copies into other topics.
     const std::uint64_t more_bytes = OriginTable::stored_bytes(step.mesh_id, step.topic);
     const std::uint64_t most_bytes = checkpoint_budget::cursor_bytes(segment_bytes);
-    if (charged_bytes(partition.id.topic) + 2 * more_bytes <= most_bytes) return {};
+    const auto held_bytes = [&] {
+        std::uint64_t sum = 0;
+        for (const auto& [id, bytes] : bytes_) {
+            const Partition* each = catalogue.find(id);
+            if (each != nullptr && each->origins != nullptr)
+                sum += each->origins->held_by(user).second * (id.topic == partition.id.topic ? 2 : 1);
+        }
+        return sum;
+    };
+    if (shares.admits({"cursors", most_bytes, charged_bytes(partition.id.topic), 2 * more_bytes}, user, held_bytes))
+        return {};
     return {ErrorCode::invalid_config, "the topic's cursors have reached its share of the " +
                                            std::to_string(most_bytes) +
                                            " bytes that a node has for them; copy into another topic, delete topics "

@@ -4,9 +4,11 @@
 #include <cstdint>
 #include <map>
 
+#include "node/core/log/catalogue.h"
 #include "node/core/log/partition.h"
 #include "schema/origin_cursors.h"
 #include "schema/status.h"
+#include "schema/util/fair_shares.h"
 
 namespace sedge::node {
 
@@ -19,7 +21,8 @@ class OriginIndex {
 
     // invalid_config if the step would add an origin beyond a limit. Every checkpoint lists all cursors, so small
     // segments lower the node's limit. Followers take whatever their leader has taken.
-    Status admit(const Partition& partition, const CursorStep& step, std::uint64_t segment_bytes) const;
+    Status admit(const Partition& partition, const CursorStep& step, std::uint64_t segment_bytes, Catalogue& catalogue,
+                 FairShares& shares, std::uint64_t user) const;
     // What counts against the node's limit when the topic gets a new origin: all cursors, and its own once more.
     std::uint64_t charged_bytes(TopicId topic) const { return bytes_of(topic) + total_bytes_; }
     // While charged_bytes() are at most this, admit() takes a new origin, however long its names are.

@@ -289,6 +289,16 @@ std::vector<CopiedRange> OriginTable::relayed_below(Offset end, const std::vecto
 }
 
 // The ids of a topic's forks sort together, though with several partitions between them.
+std::pair<std::uint64_t, std::uint64_t> OriginTable::held_by(std::uint64_t owner) const {
+    std::uint64_t count = 0, bytes = 0;
+    for (const auto& [key, origin] : origins_) {
+        if (origin.positions.back().owner != owner) continue;
+        ++count;
+        bytes += stored_bytes(std::get<std::string>(key), origin.topic);
+    }
+    return {count, bytes};
+}
+
 bool OriginTable::has_forks() const {
     const auto are_forks = [](const auto& one, const auto& next) {
         const auto& [mesh_id, topic_id, partition] = one.first;

@@ -93,6 +93,8 @@ class OriginTable {
     bool empty() const { return origins_.empty(); }
     // The sum of stored_bytes() over the origins.
     std::uint64_t bytes() const { return bytes_; }
+    // The number and the bytes of this owner's origins.
+    std::pair<std::uint64_t, std::uint64_t> held_by(std::uint64_t owner) const;
     // The same for their histories.
     std::uint64_t past_bytes() const { return past_bytes_; }
 
