@@ -98,6 +98,7 @@ void MqttBroker::disconnect(ConnectionNumber connection, Reason reason) {
 void MqttBroker::on_access_changed() {
     parts_->services.rights.on_access_changed();
     parts_->services.names.on_access_changed();
+    parts_->services.retained.on_access_changed();
     parts_->services.layout.on_access_changed();
     parts_->services.owners.on_access_changed();
     parts_->host.on_access_changed();

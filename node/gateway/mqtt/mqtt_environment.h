@@ -11,6 +11,7 @@
 #include "node/gateway/mqtt/codec/packets.h"
 #include "schema/mqtt/mqtt_limits.h"
 #include "schema/mqtt/mqtt_rule.h"
+#include "schema/util/fair_shares.h"
 
 namespace sedge::gateway::mqtt {
 
@@ -102,6 +103,7 @@ struct MqttCounters {
     std::uint64_t subscription_bytes = 0;
     std::uint64_t will_bytes = 0;
     std::uint64_t waited_ms = 0;  // by the oldest publish, for a seam or for its partition
+    FairShares users{};           // decides at the limits, and knows who is over its share
 };
 
 // No method may call the engine before it returns. After close(), and after MqttBroker::on_closed(), the engine does

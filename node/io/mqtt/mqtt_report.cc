@@ -62,6 +62,7 @@ void MqttReport::add_limit_uses(const gateway::mqtt::MqttOptions& options, std::
     using namespace gateway::mqtt;
     const std::lock_guard lock(mutex_);
     const MqttCounters& now = counters_;
+    const std::size_t first = uses.size();
     uses.push_back({LimitId::mqtt_connections, logged_in_, max_clients});
     uses.push_back({LimitId::mqtt_sessions, now.sessions, options.max_sessions});
     // The maximum is known once the engine has run.
@@ -76,6 +77,8 @@ void MqttReport::add_limit_uses(const gateway::mqtt::MqttOptions& options, std::
                     true});
     uses.push_back({LimitId::mqtt_subscriptions, now.subscription_bytes, kMaxTotalSubscriptionBytes});
     uses.push_back({LimitId::mqtt_wills, now.will_bytes, kMaxTotalWillBytes, {}, false, now.rejected_wills});
+    for (LimitUse& each : std::span(uses).subspan(first))
+        each.over_share = now.users.over_share(limit_row(each.id).name);
 }
 
 void MqttReport::add_problems(const std::string& node, std::vector<HealthProblem>& problems) const {

@@ -85,6 +85,7 @@ struct MemoryAccounts {
     std::size_t queued_bytes = 0;
     std::size_t subscriptions = 0, subscription_bytes = 0;
     std::size_t will_bytes = 0;
+    Holdings subscription_bytes_by_user{}, will_bytes_by_user{};
 };
 
 class EngineContext {

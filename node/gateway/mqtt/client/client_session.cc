@@ -18,6 +18,17 @@ Subscribe with_bridge_options(Subscribe subscribe) {
     return subscribe;
 }
 
+// The node's total includes the will already. Closes the connection if it returns false.
+bool admit_will(SessionCore& core, std::uint32_t bytes, std::uint64_t user) {
+    EngineContext& context = core.context();
+    const Demand demand{"mqtt_wills", kMaxTotalWillBytes, context.memory.will_bytes - bytes, bytes};
+    const auto held = [&] { return context.memory.will_bytes_by_user.of(user); };
+    if (bytes <= kSmallWillBytes || context.counters.users.admits(demand, user, held)) return true;
+    ++context.counters.rejected_wills;
+    core.wire.fail(Reason::quota_exceeded, MqttProblem::limit, "the node holds too many large wills");
+    return false;
+}
+
 }  // namespace
 
 ClientSession::ClientSession(SessionServices& services, SessionOwner& owner, ConnectionNumber connection)
@@ -39,6 +50,7 @@ ClientSession::ClientSession(SessionServices& services, SessionOwner& owner, std
 ClientSession::~ClientSession() {
     core_.services.writer.release(core_.lease);
     core_.context().memory.will_bytes -= will_bytes_;
+    core_.context().memory.will_bytes_by_user.remove(will_user_, will_bytes_);
 }
 
 // --- Events ---
@@ -52,6 +64,9 @@ void ClientSession::on_login(const MqttLogin& login) {
     if (phase_ != Phase::logging_in || !opening_->request) return;
     if (is_failure(login.reason)) return close(login.reason);
     ConnectRequest& request = *opening_->request;
+    if (!admit_will(core_, will_bytes_, FairShares::user_named(login.user))) return wake();
+    will_user_ = FairShares::user_named(login.user);
+    core_.context().memory.will_bytes_by_user.add(will_user_, will_bytes_);
     request.terms.user = login.user;
     request.address = login.address;
     core_.rights = core_.services.rights.find(login.user);
@@ -201,12 +216,11 @@ void ClientSession::on_connect(const Connect& connect) {
     opening_->request = ConnectRequest::from(connect, core_);
     if (!opening_->request) return;
     is_bridge_ = connect.is_bridge;
-    std::size_t& total_will_bytes = core_.context().memory.will_bytes;
-    total_will_bytes += will_bytes_ = static_cast<std::uint32_t>(opening_->request->terms.will.size());
-    if (will_bytes_ > kSmallWillBytes && total_will_bytes > kMaxTotalWillBytes) {
-        ++core_.context().counters.rejected_wills;
-        return core_.wire.fail(Reason::quota_exceeded, MqttProblem::limit, "the node holds too many large wills");
-    }
+    will_bytes_ = static_cast<std::uint32_t>(opening_->request->terms.will.size());
+    core_.context().memory.will_bytes += will_bytes_;
+    // The login tells whose share the will counts against.
+    if (!admit_will(core_, will_bytes_, core_.context().options.is_secured ? FairShares::kExempt : FairShares::kNoUser))
+        return;
     phase_ = Phase::logging_in;
     deadline_ms_ = core_.context().now_ms() + kAcceptTimeoutMs;
     core_.context().environment.authenticate(core_.wire.connection(), connect.user_name, connect.password);

@@ -113,6 +113,7 @@ class ClientSession final : public LeaseHolder, private PacketHandler {
     std::unique_ptr<SessionDelivery> delivery_;  // only with subscriptions or messages in flight
     std::unique_ptr<Opening> opening_;
     std::uint64_t deadline_ms_;  // to get online, or to yield to a contender
+    std::uint64_t will_user_ = FairShares::kNoUser;
     std::uint32_t will_bytes_ = 0;
     std::uint16_t window_ = 1;
     Phase phase_;

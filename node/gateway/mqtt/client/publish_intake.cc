@@ -50,7 +50,8 @@ Handling PublishIntake::take(const Publish& publish, bool marks_local) {
     SessionServices& services = core_.services;
     if (publish.qos == QoS::exactly_once && handle_repeat(publish.id)) return Handling::done;
     if (publish.qos == QoS::exactly_once && received_.size() >= kMaxUnreleasedAtLimit &&
-        (received_.size() >= kMaxUnreleased || (core_.is_persistent() && !services.table.has_capacity()))) {
+        (received_.size() >= kMaxUnreleased ||
+         (core_.is_persistent() && !services.table.has_capacity_for(core_.terms.user)))) {
         core_.wire.fail(Reason::quota_exceeded, MqttProblem::limit,
                         "the client has too many QoS 2 publishes without PUBREL");
         return Handling::done;

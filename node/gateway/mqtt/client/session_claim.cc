@@ -154,7 +154,8 @@ SessionClaim::Outcome SessionClaim::acquire() {
     const Access access = holder ? access_to(*holder) : Access::inherits;
     if (access == Access::pending) return Outcome::pending;
     if (access == Access::denied) return deny();
-    if (request_ != nullptr && !table.has_capacity() && request_->terms.will.size() > kSmallWillBytes &&
+    if (request_ != nullptr && request_->terms.will.size() > kSmallWillBytes &&
+        !table.has_capacity_for(request_->terms.user) &&
         request_->terms.will.size() > table.state(id_).value_or(StoredSession()).terms.will.size()) {
         core_.wire.fail(Reason::quota_exceeded, MqttProblem::limit,
                         "the mesh's MQTT sessions have no room for a large will");

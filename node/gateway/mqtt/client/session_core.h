@@ -63,6 +63,8 @@ struct SessionCore {
     std::uint64_t arrival_ticket = 0;
 
     EngineContext& context() const { return services.context; }
+    // For FairShares.
+    std::uint64_t user() const { return FairShares::user_named(terms.user); }
     // Requires a lease.
     std::string_view client_id() const { return std::string_view(lease->id()).substr(kClientIdPrefix.size()); }
     // Whether the session outlives its connection. Only then must the mesh know its subscriptions and packet ids.

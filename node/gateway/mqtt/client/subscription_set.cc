@@ -39,6 +39,7 @@ SubscriptionSet::SubscriptionSet(SessionCore& core, FeedTarget& target, ShareMem
 SubscriptionSet::~SubscriptionSet() {
     suspend();
     core_.context().memory.subscription_bytes -= bytes_;
+    core_.context().memory.subscription_bytes_by_user.remove(core_.user(), bytes_);
     core_.context().memory.subscriptions -= subscriptions_.size();
 }
 
@@ -48,6 +49,8 @@ void SubscriptionSet::count(const Subscriptions::value_type& subscription, bool 
     const std::size_t bytes = subscription_bytes(subscription.first, subscription.second);
     change(bytes_, bytes);
     change(memory.subscription_bytes, bytes);
+    Holdings& by_user = memory.subscription_bytes_by_user;
+    is_added ? by_user.add(core_.user(), bytes) : by_user.remove(core_.user(), bytes);
     change(memory.subscriptions, 1U);
     change(no_locals_, subscription.second.no_local ? 1U : 0U);
 }
@@ -213,11 +216,14 @@ SubscriptionSet::Subscriptions::iterator SubscriptionSet::insert(std::string_vie
     if (!is_share && reader()->is_fitted())
         std::erase_if(added.since, [&](const TopicOffsets& each) { return reader()->has_passed(each); });
     if (const auto* birth = core_.services.shares.birth_of(text)) added.since = *birth;
+    const MemoryAccounts& memory = core_.context().memory;
+    const Demand demand{"mqtt_subscriptions", kMaxTotalSubscriptionBytes, memory.subscription_bytes};
+    const auto held = [&] { return memory.subscription_bytes_by_user.of(core_.user()); };
     if (subscriptions_.size() >= kMaxSubscriptions ||
         bytes_ + subscription_bytes(text, added) > kMaxSubscriptionBytes ||
-        core_.context().memory.subscription_bytes >= kMaxTotalSubscriptionBytes ||
-        (is_share && !core_.services.shares.has_capacity_for(text)) ||
-        ((core_.is_persistent() || is_share) && !core_.services.table.has_capacity())) {
+        !core_.context().counters.users.admits(demand, core_.user(), held) ||
+        (is_share && !core_.services.shares.has_capacity_for(text, core_.user())) ||
+        ((core_.is_persistent() || is_share) && !core_.services.table.has_capacity_for(core_.terms.user))) {
         core_.wire.report(MqttProblem::limit, "the session, the node or the mesh has too many subscriptions");
         return subscriptions_.end();
     }

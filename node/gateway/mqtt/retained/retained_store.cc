@@ -44,6 +44,7 @@ bool RetainedStore::is_down() const {
 // A copy may arrive before the seam that orders it.
 void RetainedStore::poll() {
     tail_.poll();
+    count_holdings();
     const std::uint64_t version = mesh_.routes().version() + mesh_.version();
     if (ordered_version_ == version) return;
     ordered_version_ = version;
@@ -56,8 +57,27 @@ bool RetainedStore::has_room_for(const RecordView& record) const {
     if (record.value.value_or(ByteView()).empty() || is_own_figure(name_of(record))) return true;
     if (bytes_ + batch_bytes_of(record) <= context_.options.max_retained_bytes) return true;
     const auto old = slots_.find(name_of(record));
-    return old != slots_.end() && old->second.bytes != 0 &&
-           pack_record(record).size() <= old->second.shown().packed.size();
+    if (old != slots_.end() && old->second.bytes != 0 &&
+        pack_record(record).size() <= old->second.shown().packed.size())
+        return true;
+    const std::uint64_t user = context_.options.is_secured ? user_of(name_of(record)) : FairShares::kNoUser;
+    const Demand demand{"mqtt_retained", context_.options.max_retained_bytes, bytes_, batch_bytes_of(record)};
+    return context_.counters.users.admits(demand, user, [&] { return held_bytes_.of(user); });
+}
+
+std::uint64_t RetainedStore::user_of(std::string_view name) const {
+    return holders_.holder_of(topic_for(mesh_.routes().rules(), name), name);
+}
+
+// A mesh that is far from its limit needs no list of users.
+void RetainedStore::count_holdings() {
+    if (!context_.options.is_secured || bytes_ < context_.options.max_retained_bytes / 4) return;
+    holders_.poll();
+    const std::uint64_t version = holders_.version() + mesh_.routes().version();
+    if (holders_.version() == 0 || held_version_ == version) return;
+    held_version_ = version;
+    held_bytes_ = {};
+    for (const auto& [name, slot] : slots_) held_bytes_.add(user_of(name), slot.bytes);
 }
 
 bool RetainedStore::has_capacity_for(const RecordView& record) const {
@@ -274,10 +294,13 @@ void RetainedStore::recount(Slots::iterator slot) {
     auto& [name, held] = *slot;
     messages_ -= held.bytes != 0 ? 1 : 0;
     bytes_ -= held.bytes;
+    const std::uint64_t user = held_version_ == 0 ? FairShares::kNoUser : user_of(name);
+    held_bytes_.remove(user, held.bytes);
     const bool counts = held.shown().has_payload && !is_own_figure(name);
     held.bytes = counts ? static_cast<std::uint32_t>(kBytesPerMessage + name.size() + held.shown().packed.size()) : 0;
     messages_ += counts ? 1 : 0;
     bytes_ += held.bytes;
+    held_bytes_.add(user, held.bytes);
     if (held.shown().has_payload || held.is_listed_as_cleared) return;
     held.is_listed_as_cleared = true;
     cleared_.push_back(name);

@@ -13,6 +13,7 @@
 #include <string_view>
 
 #include "node/gateway/mqtt/base/record_chunk.h"
+#include "node/gateway/mqtt/retained/name_holders.h"
 #include "node/gateway/mqtt/retained/retained_value.h"
 #include "node/gateway/mqtt/store/log_tail.h"
 
@@ -50,10 +51,11 @@ class RetainedStore {
     // They are needed, and loading has stood still for a while.
     bool is_down() const;
     void poll();
+    void on_access_changed() { holders_.on_access_changed(); }
 
     // --- For publishers ---
-    // Whether a publish may be retained. At the limit it may only replace a message that is no smaller, or delete one.
-    // Counts each rejection.
+    // Whether a publish may be retained. At the limit it may only replace a message that is no smaller, or delete one,
+    // unless FairShares admits it. Counts each rejection.
     bool has_capacity_for(const RecordView& record) const;
     // The value of kVersionHeader with which a publish replaces the present message in linked meshes too; empty if its
     // timestamp does that.
@@ -114,6 +116,8 @@ class RetainedStore {
     void apply_note(std::string_view key, ByteView value);
     void take_copy(Slots::iterator slot, RetainedValue copy);
     bool has_room_for(const RecordView& record) const;
+    std::uint64_t user_of(std::string_view name) const;
+    void count_holdings();
     bool fits(const RecordView& record, bool reports) const;
     bool is_older(const Slot& slot, Arrival arrival) const;
     Slots::iterator slot_for(std::string_view name);
@@ -129,6 +133,9 @@ class RetainedStore {
     LogTail tail_;
     OnCopy on_copy_;
     Slots slots_;
+    NameHolders holders_{context_};
+    Holdings held_bytes_;  // once the holders are known
+    std::uint64_t held_version_ = 0;
     UncopiedValues uncopied_;
     std::map<std::string, RetainedCheckpoint, std::less<>> checkpoints_;  // by topic
     std::deque<std::string> cleared_;  // the newest few keep their slots, for their places and versions

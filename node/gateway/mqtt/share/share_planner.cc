@@ -34,8 +34,13 @@ bool SharePlanner::may_have_members(std::string_view share) const {
 // The directory also has the shares of this node that are not stored yet.
 std::size_t SharePlanner::size() const { return std::max(shares_.size(), directory_.size()); }
 
-bool SharePlanner::has_capacity_for(std::string_view share) const {
-    return size() < kMaxShares || shares_.contains(share) || directory_.contains(share);
+bool SharePlanner::has_capacity_for(std::string_view share, std::uint64_t user) const {
+    const auto held = [&] {
+        const auto is_foreign = [user](const auto& each) { return each.second.user != user; };
+        return size() - static_cast<std::size_t>(std::ranges::count_if(shares_, is_foreign));
+    };
+    return shares_.contains(share) || directory_.contains(share) ||
+           context_.counters.users.admits({"mqtt_shares", kMaxShares, size()}, user, held);
 }
 
 void SharePlanner::poll() {
@@ -77,7 +82,7 @@ void SharePlanner::read_members() {
 // Members that found a share at the same time have different births. The earliest counts.
 void SharePlanner::add_member(const std::string& share, const std::vector<TopicOffsets>& since,
                               const SessionHeader& header) {
-    Share& found = shares_.try_emplace(share, Share{since, {}}).first->second;
+    Share& found = shares_.try_emplace(share, Share{since, {}, FairShares::user_named(header.user)}).first->second;
     for (TopicOffsets& topic : found.birth) {
         const TopicOffsets* other = find_offsets(since, topic.topic);
         if (other == nullptr || other->tag != topic.tag) continue;

@@ -26,7 +26,7 @@ class SharePlanner {
     // Also true while the members have not been read since the last change of the table.
     bool may_have_members(std::string_view share) const;
     // Whether a session may join the share.
-    bool has_capacity_for(std::string_view share) const;
+    bool has_capacity_for(std::string_view share, std::uint64_t user) const;
     // The different shares of the mesh.
     std::size_t size() const;
     bool holds_slots() const { return !slots_.empty(); }
@@ -37,6 +37,7 @@ class SharePlanner {
     struct Share {
         std::vector<TopicOffsets> birth;
         std::vector<std::string> nodes;  // of each connected member
+        std::uint64_t user = 0;          // of one member
     };
 
     void read_members();

@@ -15,15 +15,19 @@ SessionTable::SessionTable(EngineContext& context, MeshView& mesh)
       routes_(mesh.routes()) {}
 
 bool SessionTable::admits(std::string_view user, std::size_t unwritten) const {
-    constexpr std::size_t kSpareShare = 10, kLeastSpare = 16;
-    const std::size_t most = context_.options.max_sessions, all = client_sessions_ + unwritten;
-    if (all < most && has_capacity()) return true;
-    if (all >= most + std::max(most / kSpareShare, kLeastSpare) ||
-        size_bytes() >= max_bytes() + max_bytes() / kSpareShare)
-        return false;
-    const auto own = users_.find(user);
-    const std::size_t held = (own == users_.end() ? 0 : own->second) + 1;
-    return std::ranges::any_of(users_, [held](const auto& each) { return each.second > 2 * held; });
+    const auto held = [&] {
+        const auto own = users_.find(user);
+        return unwritten + (own == users_.end() ? 0 : own->second);
+    };
+    const Demand demand{"mqtt_sessions", context_.options.max_sessions, client_sessions_ + unwritten};
+    return context_.counters.users.admits(demand, FairShares::user_named(user), held) && has_capacity_for(user);
+}
+
+bool SessionTable::has_capacity_for(std::string_view user) const {
+    if (has_capacity()) return true;
+    const std::uint64_t holder = FairShares::user_named(user);
+    return context_.counters.users.admits({"mqtt_session_bytes", max_bytes(), size_bytes()}, holder,
+                                          [&] { return bytes_.of(holder); });
 }
 
 std::uint64_t SessionTable::max_bytes() const {
@@ -111,6 +115,9 @@ void SessionTable::count(std::string_view id, bool is_added) {
     const std::string_view user = list.back().header().user;
     auto entry = users_.find(user);
     if (entry == users_.end()) entry = users_.emplace(user, 0).first;
+    std::uint64_t bytes = 0;
+    for (const SessionRow& row : list) bytes += id.size() + row.value.size() + row.delta.size();
+    is_added ? bytes_.add(FairShares::user_named(user), bytes) : bytes_.remove(FairShares::user_named(user), bytes);
     is_added ? ++client_sessions_ : --client_sessions_;
     if ((is_added ? ++entry->second : --entry->second) == 0) users_.erase(entry);
 }

@@ -57,13 +57,14 @@ class SessionTable {
 
     // The number of each user's sessions.
     const Users& users() const { return users_; }
-    // Whether the user may have a further session, beside `unwritten` others. At the limit a little more is kept for
-    // users with far fewer sessions than another, so that one user cannot shut out the rest.
+    // Whether the user may have a further session, beside `unwritten` others.
     bool admits(std::string_view user, std::size_t unwritten) const;
     std::size_t client_sessions() const { return client_sessions_; }
     std::uint64_t size_bytes() const { return rows_.size_bytes(); }
     std::uint64_t max_bytes() const;
     bool has_capacity() const { return size_bytes() < max_bytes(); }
+    // Whether the user's sessions may grow.
+    bool has_capacity_for(std::string_view user) const;
 
     // The sessions with a shared subscription.
     const std::set<std::string_view>& sharing() const { return sharing_; }
@@ -92,6 +93,7 @@ class SessionTable {
     std::uint64_t takeover_position_ = 0;
     std::map<std::string, Absence, std::less<>> absences_;
     Users users_;
+    Holdings bytes_;
     DepartedClients departed_;
     std::set<std::string_view> sharing_;  // keys of sessions()
     std::size_t client_sessions_ = 0;
