@@ -19,10 +19,6 @@ constexpr std::size_t kMaxIndexReads = 4;
 constexpr std::uint64_t kIndexRetryMs = 100;
 constexpr std::uint64_t kGiveWayMs = 60'000, kDropIdleMs = 3'600'000;
 
-CompactionMark mark_of(const Partition& partition) {
-    return partition.compacted == nullptr ? CompactionMark{} : partition.compacted->mark;
-}
-
 ExpectedKeys expected_keys_of(const TopicDescription& topic, const Partition& partition) {
     if (!names_counts(topic.config.grown_from)) return {};
     return {partition_counts_of(topic.config.grown_from, topic.partitions), partition.id.partition};

@@ -91,6 +91,10 @@ class KeyIndexes final : public Part, public TopicListener, private ReadOwner {
     std::uint64_t builds_ = 0;
 };
 
+inline CompactionMark mark_of(const Partition& partition) {
+    return partition.compacted == nullptr ? CompactionMark{} : partition.compacted->mark;
+}
+
 // The records behind `from`, committed or not, if the cache holds them all.
 std::optional<std::vector<SharedBytes>> cached_tail(const Partition& partition, Offset from);
 

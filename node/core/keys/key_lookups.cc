@@ -62,7 +62,7 @@ KeyLookups::Step KeyLookups::advance(Now now, Lookup& lookup) {
     if (lifecycle_.is_shutting_down()) return reject(lookup, stopping(options_));
     if (!is_led_here(*partition)) return reject(lookup, leads_no_more(options_));
     const Topic& topic = *catalogue_.find(lookup.partition.topic);
-    if (topic.description.config.compacts) return advance_by_index(now, lookup, topic, *partition);
+    if (topic.description.config.compacts && !lookup.search) return advance_by_index(now, lookup, topic, *partition);
     if (partition->stable_end() < lookup.end) return wait_for_end(now, lookup, topic, *partition);
     return advance_by_search(lookup, topic, *partition);
 }
@@ -78,7 +78,13 @@ KeyLookups::Step KeyLookups::wait_for_end(Now now, Lookup& lookup, const Topic& 
 
 KeyLookups::Step KeyLookups::advance_by_index(Now now, Lookup& lookup, const Topic& topic, Partition& partition) {
     const Result<KeyIndex*> index = indexes_.advance(now, topic, partition);
-    if (!index.ok()) return reject(lookup, index.status());
+    if (!index.ok()) {
+        if (partition.stable_end() < lookup.end) return wait_for_end(now, lookup, topic, partition);
+        lookup.has_met_stray = names_counts(topic.description.config.grown_from);  // only an index could rule that out
+        lookup.search.emplace(lookup.key, 0, lookup.end, true);
+        lookup.compaction = mark_of(partition).version;
+        return advance_by_search(lookup, topic, partition);
+    }
     if ((*index)->end() < lookup.end) return wait_for_end(now, lookup, topic, partition);
     if (const auto& stray = (*index)->stray(); stray && names_counts(topic.description.config.grown_from)) {
         lookup.has_met_stray = true;
@@ -88,7 +94,6 @@ KeyLookups::Step KeyLookups::advance_by_index(Now now, Lookup& lookup, const Top
     }
     const std::optional<LastRecord> last = (*index)->find(lookup.key);
     if (!last || last->offset < partition.start) return respond(lookup, std::nullopt);
-    lookup.search.reset();
     lookup.indexed = *last;
     const std::vector<SharedBytes> cached = RecentCache::read(partition, last->offset, partition.end, 1);
     if (!cached.empty()) return take_indexed(lookup, cached);
@@ -110,6 +115,9 @@ KeyLookups::Step KeyLookups::take_indexed(Lookup& lookup, const std::vector<Shar
 KeyLookups::Step KeyLookups::advance_by_search(Lookup& lookup, const Topic& topic, const Partition& partition) {
     KeySearch& search = lookup.search ? *lookup.search : lookup.search.emplace(lookup.key, lookup.from_ms, lookup.end);
     if (auto read = search.next_read(partition)) return start_read(lookup, std::move(*read), Isolation::committed);
+    // A pass may have removed the record for one that was written after the search began.
+    if (!search.found() && topic.description.config.compacts && lookup.compaction != mark_of(partition).version)
+        return reject(lookup, {ErrorCode::busy, "the topic was compacted during the search; try again"});
     if (search.found() || search.searched_from() <= partition.start) return respond(lookup, std::move(search.found()));
     const std::string& name = topic.description.name;
     return reject(lookup, {ErrorCode::search_incomplete,

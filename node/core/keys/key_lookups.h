@@ -1,5 +1,5 @@
-// Serves get_key for one partition that this node leads: from the index of a compacted topic, and otherwise by a
-// search.
+// Serves get_key for one partition that this node leads: from the index of a compacted topic if that fits, and
+// otherwise by a search.
 //
 // No response is stale. A lookup begins once this node has proved that it still leads, and covers every record that was
 // committed then. It therefore waits for transactions that are open.
@@ -44,6 +44,7 @@ class KeyLookups final : public Part, private ReadOwner {
         LastRecord indexed{};           // while that record is read
         std::optional<KeySearch> search{};
         bool has_met_stray = false;
+        std::uint64_t compaction = 0;  // when its search began
     };
     enum class Step : std::uint8_t { waits, has_left };
 

@@ -18,11 +18,12 @@ constexpr std::size_t kSearchResultBytes = 256U << 10U;
 
 }  // namespace
 
-KeySearch::KeySearch(ByteView key, std::uint64_t from_ms, Offset end)
+KeySearch::KeySearch(ByteView key, std::uint64_t from_ms, Offset end, bool is_thorough)
     : matcher_(std::make_shared<const RecordMatcher>(KeyMatcher::exactly(key), from_ms)),
       low_(end),
       next_(end),
-      high_(end) {}
+      high_(end),
+      is_thorough_(is_thorough) {}
 
 std::optional<ReadRecords> KeySearch::next_read(const Partition& partition) {
     while (true) {
@@ -52,7 +53,7 @@ void KeySearch::on_read(PartitionIndex partition, const ReadResult& result) {
     });
     next_ = end_of_batches(next_, result.batches);
     stretch_bytes_ += result.examined_bytes;
-    all_bytes_ += result.examined_bytes;
+    if (!is_thorough_) all_bytes_ += result.examined_bytes;
 }
 
 }  // namespace sedge::node

@@ -18,8 +18,8 @@ class KeySearch {
     // The search begins no further stretch once it has read this much.
     static constexpr std::uint64_t kMaxSearchBytes = 64U << 20U;
 
-    // Searches the records below `end` that are not older than `from_ms`.
-    KeySearch(ByteView key, std::uint64_t from_ms, Offset end);
+    // Searches the records below `end` that are not older than `from_ms`. With `is_thorough` it has no limit.
+    KeySearch(ByteView key, std::uint64_t from_ms, Offset end, bool is_thorough = false);
 
     // nullopt once the search has ended.
     std::optional<ReadRecords> next_read(const Partition& partition);
@@ -37,6 +37,7 @@ class KeySearch {
     Offset low_, next_, high_;  // of the stretch at hand
     std::uint64_t stretch_bytes_ = 0, all_bytes_ = 0;
     std::optional<KeyRecord> found_;
+    bool is_thorough_;
 };
 
 }  // namespace sedge::node
