@@ -27,6 +27,7 @@ struct InvitationInfo {
     std::uint64_t expires_ms = 0;           // by the hub's wall clock
     std::vector<Permission> permissions{};  // with kUserPlaceholder for the new user's name
     Buffer claims{};                        // for a backup: which sites have enrolled, in the mesh's own encoding
+    Quota quota{};                          // of each new user
     bool operator==(const InvitationInfo&) const = default;
 };
 
@@ -38,6 +39,7 @@ struct CreateInvitationRequest {
     std::uint64_t lifetime_ms = 0;
     std::vector<Permission> permissions{};
     Buffer claims{};  // for a restore: these sites cannot enrol again
+    Quota quota{};
 };
 
 // "delete_invitation". The users that it has made stay.

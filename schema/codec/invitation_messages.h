@@ -12,15 +12,22 @@ inline constexpr std::array kInvitationApis{
     api<EnrolRequest, UserResponse>("enrol").since(2),
 };
 
+template <class Invitation>
+bool has_quota(const Invitation& invitation) {
+    return invitation.quota != Quota{};
+}
+
 // The mesh's register holds invitations in this form, too.
 template <>
-inline constexpr auto kFields<InvitationInfo> = Table{required("name", &InvitationInfo::name),
-                                                      required("public_key", &InvitationInfo::public_key),
-                                                      required("uses", &InvitationInfo::uses),
-                                                      required("used", &InvitationInfo::used),
-                                                      required("expires_ms", &InvitationInfo::expires_ms),
-                                                      required("permissions", &InvitationInfo::permissions),
-                                                      optional("claims", &InvitationInfo::claims)};
+inline constexpr auto kFields<InvitationInfo> =
+    Table{required("name", &InvitationInfo::name),
+          required("public_key", &InvitationInfo::public_key),
+          required("uses", &InvitationInfo::uses),
+          required("used", &InvitationInfo::used),
+          required("expires_ms", &InvitationInfo::expires_ms),
+          required("permissions", &InvitationInfo::permissions),
+          optional("claims", &InvitationInfo::claims),
+          always("quota", &InvitationInfo::quota).only_if(has_quota<InvitationInfo>)};
 
 template <>
 inline constexpr auto kFields<CreateInvitationRequest> =
@@ -29,7 +36,8 @@ inline constexpr auto kFields<CreateInvitationRequest> =
           required("uses", &CreateInvitationRequest::uses),
           required("lifetime_ms", &CreateInvitationRequest::lifetime_ms),
           required("permissions", &CreateInvitationRequest::permissions),
-          optional("claims", &CreateInvitationRequest::claims)};
+          optional("claims", &CreateInvitationRequest::claims),
+          always("quota", &CreateInvitationRequest::quota).only_if(has_quota<CreateInvitationRequest>)};
 
 template <>
 inline constexpr auto kFields<DeleteInvitationRequest> = Table{required("name", &DeleteInvitationRequest::name)};

@@ -97,7 +97,11 @@ Json invitation_view(const InvitationInfo& invitation, std::uint64_t now_ms) {
             {"uses", invitation.uses},
             {"used", invitation.used},
             {"expires_ms", invitation.expires_ms},
-            {"allow", permission_templates_of(invitation)}};
+            {"allow", permission_templates_of(invitation)},
+            {"quota",
+             {{"connections", invitation.quota.connections},
+              {"bytes_in", invitation.quota.bytes_in},
+              {"bytes_out", invitation.quota.bytes_out}}}};
 }
 
 }  // namespace

@@ -217,8 +217,8 @@ void RestoreRun::restore_invitations() {
     for (const InvitationInfo& each : manifest_.invitations) {
         if (each.used >= each.uses || each.expires_ms <= there->now_ms) continue;
         const CreateInvitationRequest request{
-            each.name,        each.public_key, each.uses - each.used, each.expires_ms - there->now_ms,
-            each.permissions, each.claims};
+            each.name,   each.public_key, each.uses - each.used, each.expires_ms - there->now_ms, each.permissions,
+            each.claims, each.quota};
         const Status status = mesh_.call({}, request).status;
         const std::string text = "the invitation '" + each.name + "' is not restored";
         // The mesh has no keys, or another invitation of this name.
@@ -253,6 +253,7 @@ Status RestoreRun::restore_user(const UserInfo& user) {
     if (!user.public_key.empty()) settings.public_key = user.public_key;
     if (!user.password.empty()) settings.password = user.password;
     auto result = user.name == kEveryUser ? Result<UserResponse>(UserResponse{}) : admin_.add_user(user.name, settings);
+    if (user.name == kEveryUser && user.quota != Quota{}) result = admin_.alter_user(user.name, settings);
     for (auto each = user.permissions.begin(); each != user.permissions.end() && result.ok(); ++each)
         result = admin_.add_permission(user.name, *each);
     return result.ok() ? Status{} : result.status();

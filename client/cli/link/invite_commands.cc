@@ -10,6 +10,7 @@
 #include "client/cli/output/output.h"
 #include "client/cli/output/table.h"
 #include "client/cli/parse.h"
+#include "client/cli/security/commands.h"
 #include "client/cli/security/new_key_files.h"
 #include "schema/batch/crc32c.h"
 #include "schema/remote/remote_rules.h"
@@ -30,6 +31,7 @@ struct InviteArguments {
     std::string expires = "7d";
     std::vector<std::string> allow, addresses;
     std::string out;
+    QuotaChange quota;
 };
 
 Result<Permission> permission_template_of(const std::string& text) {
@@ -72,6 +74,8 @@ int invite_create(const Context& context, const InviteArguments& arguments) {
     const auto lifetime_ms = parse_duration_ms(arguments.expires);
     if (!lifetime_ms || *lifetime_ms == 0) return refuse_usage(wrong_duration("--expires", arguments.expires));
     CreateInvitationRequest request{{}, {}, arguments.uses, *lifetime_ms};
+    const auto& [connections, bytes_in, bytes_out] = arguments.quota;
+    request.quota = {connections.value_or(0), bytes_in.value_or(0), bytes_out.value_or(0)};
     for (const std::string& each : arguments.allow) {
         const Result<Permission> permission = permission_template_of(each);
         if (!permission.ok()) return refuse_usage(permission.status().message);
@@ -103,6 +107,8 @@ int invite_create(const Context& context, const InviteArguments& arguments) {
     status = created.ok() ? files.install_staged() : created.status();
     if (!status.ok()) return report_failure(context, "create an invitation", status, admin.last_node());
     const auto info = std::ranges::find(created->invitations, name, &InvitationInfo::name);
+    if (info != created->invitations.end() && info->quota != request.quota)
+        complain("warning: the invitation has no quotas, because the hub runs an older release");
     if (context.json && info != created->invitations.end())
         return print(invitation_json(*info, created->now_ms) + "\n") ? kDone : kLeftUndone;
     return print("invitation " + name + " written to " + arguments.out + "; sites will dial " + join(*addresses, ", ") +
@@ -153,6 +159,7 @@ void add_invite_commands(CLI::App& app, Context& context) {
     create->add_option("--uses", arguments->uses, "How many sites may enrol")
         ->transform(whole_number())
         ->capture_default_str();
+    add_quota_options(*create, arguments->quota);
     create->add_option("--expires", arguments->expires, "After this time no site can enrol")
         ->type_name("DURATION")
         ->capture_default_str();

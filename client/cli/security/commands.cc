@@ -10,7 +10,8 @@ namespace {
 
 constexpr const char* kUserNotes =
     "A key is for ZeroMQ clients, and a password for the listeners that take one; a user may have both. The password "
-    "is hashed here and never sent. Quotas apply at each node, and 0 means no limit.";
+    "is hashed here and never sent. Quotas apply at each node, and 0 means none. The quotas of the user '*' hold for "
+    "each user that has none of its own.";
 
 constexpr const char* kAclNotes =
     "A PATTERN is a name, or a prefix followed by *; quote it, or the shell expands it.\n"
@@ -33,14 +34,7 @@ void add_user_options(CLI::App& command, UserArguments& arguments) {
         ->type_name("Z85|FILE")
         ->excludes(out);
     command.add_flag("--password-stdin", arguments.reads_password, "Read a password from standard input");
-    command.add_option("--max-connections", arguments.quota.connections, "The user's connections to one node")
-        ->transform(whole_number());
-    command.add_option("--max-bytes-in", arguments.quota.bytes_in, "Bytes a second that a node takes, such as 500KB")
-        ->type_name("RATE")
-        ->transform(bytes_per_second());
-    command.add_option("--max-bytes-out", arguments.quota.bytes_out, "Bytes a second that a node sends to the user")
-        ->type_name("RATE")
-        ->transform(bytes_per_second());
+    add_quota_options(command, arguments.quota);
 }
 
 void add_permission_options(CLI::App& command, AclArguments& arguments) {
@@ -172,6 +166,17 @@ void add_acl_commands(CLI::App& app, Context& context) {
 }
 
 }  // namespace
+
+void add_quota_options(CLI::App& command, QuotaChange& quota) {
+    command.add_option("--max-connections", quota.connections, "The user's connections to one node")
+        ->transform(whole_number());
+    command.add_option("--max-bytes-in", quota.bytes_in, "Bytes a second that a node takes, such as 500KB")
+        ->type_name("RATE")
+        ->transform(bytes_per_second());
+    command.add_option("--max-bytes-out", quota.bytes_out, "Bytes a second that a node sends to the user")
+        ->type_name("RATE")
+        ->transform(bytes_per_second());
+}
 
 void add_security_commands(CLI::App& app, Context& context) {
     add_key_commands(app, context);

@@ -31,6 +31,8 @@ struct TlsArguments {
 };
 int security_tls(const Context& context, const TlsArguments& arguments);
 
+void add_quota_options(CLI::App& command, QuotaChange& quota);
+
 struct UserArguments {
     std::string name;
     std::optional<std::string> out;         // the directory for a new key pair

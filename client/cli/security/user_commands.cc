@@ -143,7 +143,8 @@ int user_list(const Context& context, const UserArguments& arguments) {
     Admin admin(context.connect_options(), context.timeout_ms);
     auto users = find_users(admin, arguments.name);
     if (!users) return report_failure(context, "user list", users.status(), admin.last_node());
-    std::erase_if(*users, [](const UserInfo& each) { return each.name == kEveryUser; });  // `acl list` shows it
+    // `acl list` shows its permissions.
+    std::erase_if(*users, [](const UserInfo& each) { return each.name == kEveryUser && each.quota == Quota{}; });
     if (context.json) return print(json_of_users(*users)) ? kDone : kLeftUndone;
     Table table({"USER", "PUBLIC KEY", "PASSWORD", "CONNECTIONS", "BYTES IN", "BYTES OUT", "PERMISSIONS"});
     for (const UserInfo& user : *users) {

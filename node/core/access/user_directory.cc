@@ -170,7 +170,13 @@ std::string_view UserDirectory::name_with_hash(std::uint64_t hash) const {
 
 Quota UserDirectory::quota_of(const Principal& principal) const {
     const Entry* entry = find(principal);
-    return entry == nullptr ? Quota{} : entry->second.quota;
+    if (entry == nullptr) return {};
+    Quota quota = entry->second.quota;
+    const auto everyone = users_.find(kEveryUser);
+    for (const auto field : {&Quota::connections, &Quota::bytes_in, &Quota::bytes_out}) {
+        if (quota.*field == 0 && everyone != users_.end()) quota.*field = everyone->second.quota.*field;
+    }
+    return quota;
 }
 
 bool UserDirectory::allows(const Principal& principal, std::optional<Operation> operation, ResourceKind resource,

@@ -45,7 +45,7 @@ class UserDirectory {
     // The principals that have lost their key or a permission since the last call.
     std::set<Principal> take_revoked() { return std::exchange(revoked_, {}); }
 
-    // Includes kEveryUser, if that has permissions.
+    // Includes kEveryUser, if that has permissions or quotas.
     const Users& all() const { return users_; }
     std::size_t count() const { return users_.size() - users_.count(kEveryUser); }
     // A user's own permissions and those of every user, with its name in place of kUserPlaceholder. Requires the user.
@@ -62,6 +62,7 @@ class UserDirectory {
     std::string_view name_of(const Principal& principal) const;
     // The user with this owner_hash(), or nothing. It searches all users.
     std::string_view name_with_hash(std::uint64_t hash) const;
+    // kEveryUser supplies each quota that the user lacks.
     Quota quota_of(const Principal& principal) const;
 
     // True for the admin, and for every client of a node without keys.

@@ -9,12 +9,17 @@
 namespace sedge::node {
 namespace {
 
+Status not_for_every_user() {
+    return {ErrorCode::bad_request, "'*' stands for every user, and has only permissions and quotas"};
+}
+
 Result<UserEdit> begin_edit(UserEdit::Kind kind, std::string_view user) {
     if (user == kEveryUser) {
         const bool is_about_permissions =
             kind == UserEdit::Kind::add_permission || kind == UserEdit::Kind::remove_permission;
-        if (is_about_permissions || kind == UserEdit::Kind::remove) return UserEdit{kind, std::string(user)};
-        return Status{ErrorCode::bad_request, "'*' stands for every user, and has only permissions"};
+        if (is_about_permissions || kind == UserEdit::Kind::remove || kind == UserEdit::Kind::alter)
+            return UserEdit{kind, std::string(user)};
+        return not_for_every_user();
     }
     if (Status status = check_user_name(user); !status.ok()) return status;
     if (user == kAdminName) {
@@ -31,6 +36,7 @@ Result<UserEdit> begin_edit(UserEdit::Kind kind, std::string_view user) {
 Result<UserEdit> edit_of_fields(UserEdit::Kind kind, const auto& request) {
     Result<UserEdit> edit = begin_edit(kind, request.user);
     if (!edit.ok()) return edit;
+    if (request.user == kEveryUser && (request.public_key || request.password)) return not_for_every_user();
     edit->sets_key = request.public_key.has_value();
     if (request.public_key && !request.public_key->empty()) {
         edit->key = key_from_z85(*request.public_key);
@@ -135,6 +141,10 @@ Result<std::optional<User>> apply_edit(const UserEdit& edit, const std::optional
     if (!current && edit.user == kEveryUser && edit.kind == UserEdit::Kind::add_permission)
         return with_permission({}, edit);
     if (!current && edit.user == kEveryUser && edit.kind == UserEdit::Kind::remove_permission) return current;
+    if (edit.user == kEveryUser && edit.kind == UserEdit::Kind::alter) {
+        User everyone = with_fields(current.value_or(User()), edit, 0);
+        return everyone == User() ? std::nullopt : std::optional(std::move(everyone));
+    }
     if (!current) return unknown_user(edit.user);
     if (edit.kind == UserEdit::Kind::remove) return std::optional<User>();
     if (edit.kind == UserEdit::Kind::alter || edit.kind == UserEdit::Kind::revoke)
@@ -142,7 +152,7 @@ Result<std::optional<User>> apply_edit(const UserEdit& edit, const std::optional
     if (edit.kind == UserEdit::Kind::add_permission) return with_permission(*current, edit);
     User user = *current;
     std::erase(user.permissions, edit.permission);
-    if (edit.user == kEveryUser && user.permissions.empty()) return std::optional<User>();
+    if (edit.user == kEveryUser && user == User()) return std::optional<User>();
     return std::optional(std::move(user));
 }
 

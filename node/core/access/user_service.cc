@@ -71,6 +71,8 @@ void UserService::on_edit(Now now, const ConnectionId& from, std::uint64_t corre
     if (status.ok() && edit->kind == UserEdit::Kind::add_permission &&
         (edit->user == kEveryUser || !edit->permission.key.empty()))
         status = cluster_.check_level_3("store a permission for keys or for every user");
+    if (status.ok() && edit->kind == UserEdit::Kind::alter && edit->user == kEveryUser)
+        status = cluster_.check_level(kFeatureLevel4, "keep to quotas for every user");
     if (status.ok() && edit->password &&
         std::ranges::count(*edit->password, ScramMechanism::mosquitto, &ScramVerifier::mechanism) != 0)
         status = cluster_.check_level_3("store an imported password");

@@ -160,6 +160,10 @@ Status Invitations::check_creation(Now now, const CreateInvitationRequest& reque
     if (request.uses == 0 || request.lifetime_ms == 0 || request.lifetime_ms > kLongestInvitationMs)
         return {ErrorCode::bad_request, "an invitation needs at least one use, and expires within ten years"};
     if (Status status = check_templates(request.permissions); !status.ok()) return status;
+    if (request.quota != Quota{}) {
+        if (Status status = cluster_.check_level(kFeatureLevel4, "keep to an invitation's quotas"); !status.ok())
+            return status;
+    }
     // On a full disk, the rest of the segment is kept for votes that matter more.
     return writes_.ensure_capacity(now, kEmptyEntryBytes, RoomFor::records);
 }
@@ -168,8 +172,14 @@ void Invitations::on_request(Now now, const ConnectionId& from, std::uint64_t co
                              const CreateInvitationRequest& request) {
     if (Status status = check_creation(now, request); !status.ok())
         return responder_.reject(from, correlation_id, std::move(status));
-    StoredInvitation added{{std::string(request.name), std::string(request.public_key), request.uses, 0,
-                            now.wall_ms + request.lifetime_ms, request.permissions},
+    StoredInvitation added{{std::string(request.name),
+                            std::string(request.public_key),
+                            request.uses,
+                            0,
+                            now.wall_ms + request.lifetime_ms,
+                            request.permissions,
+                            {},
+                            request.quota},
                            random_.next() | 1U,
                            {random_.next(), random_.next()}};
     if (!import_claims(request.claims, added))
@@ -240,6 +250,8 @@ Result<UserEdit> Invitations::enrolment_of(Now now, const ConnectionId& from, co
     if (known_claims_.contains(request.user)) return removed_invitee(request.user, *key);
     if (Status status = check_name(request.user, templates_for(from)); !status.ok()) return status;
     edit->permissions = permissions_for(request.user, invitation->info.permissions);
+    const Quota& quota = invitation->info.quota;
+    edit->quota = {quota.connections, quota.bytes_in, quota.bytes_out};
     return edit;
 }
 
