@@ -25,6 +25,7 @@ struct KvArguments {
     bool if_absent = false;
     std::vector<std::string> filters;
     std::optional<std::string> format;
+    std::optional<std::string> older_than;
 };
 
 int kv_get(const Context& context, const KvArguments& arguments);

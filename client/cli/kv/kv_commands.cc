@@ -1,18 +1,22 @@
 // `sedge kv ...`: the work.
+#include <algorithm>
 #include <csignal>
 #include <iostream>
 #include <iterator>
 
+#include "client/cli/clocks.h"
 #include "client/cli/kv/commands.h"
 #include "client/cli/output/complaint.h"
 #include "client/cli/output/json_output.h"
 #include "client/cli/output/output.h"
 #include "client/cli/output/record_format.h"
+#include "client/cli/parse.h"
 #include "client/cli/stop_signal.h"
 #include "client/key_values.h"
 #include "schema/keys/last_value_table.h"
 #include "schema/text/json_views.h"
 #include "schema/util/printable.h"
+#include "schema/util/quantity.h"
 
 namespace sedge::cli {
 namespace {
@@ -181,11 +185,19 @@ int kv_list(const Context& context, const KvArguments& arguments) {
     const Result<KeyPrinter> printer = KeyPrinter::of(context, arguments);
     if (const Status status = printer.ok() ? check_key_filters(arguments.filters) : printer.status(); !status.ok())
         return refuse_usage(status.message);
+    const std::uint64_t age_ms = parse_duration_ms(arguments.older_than.value_or("")).value_or(0);
+    if (arguments.older_than && age_ms == 0) return refuse_usage(wrong_duration("--older-than", *arguments.older_than));
+    // Taken before the listing, so that a slow one does not make a live key look silent.
+    const std::uint64_t now_ms = unix_time_ms();
     KeyValues store(context.connect_options(), context.timeout_ms);
-    const Result<KeyListing> listing = store.list(arguments.topic, arguments.filters);
+    Result<KeyListing> listing = store.list(arguments.topic, arguments.filters);
     if (!listing.ok())
         return report_kv_failure(context, store, "list the keys of " + arguments.topic, arguments.topic,
                                  listing.status());
+    if (arguments.older_than) {
+        const std::uint64_t before_ms = now_ms - std::min(now_ms, age_ms);
+        std::erase_if(listing->records, [&](const KeyRecord& record) { return record.timestamp_ms >= before_ms; });
+    }
     const bool is_printed = print_listing(*printer, *listing);
     tell_of_omissions(*listing, arguments.topic);
     return is_printed && listing->problems.empty() ? kDone : kLeftUndone;

@@ -18,12 +18,20 @@ namespace {
 
 constexpr std::uint32_t kListingWaitMs = 500, kMaxListingWaits = 4;
 
+// The Unix time that `older_than` stands for.
+std::optional<std::uint64_t> parse_older_than(ApiCall& call) {
+    const auto age_ms = call.arguments().duration_ms("older_than", UINT64_MAX);
+    if (!age_ms) return std::nullopt;
+    return call.request().wall_ms - std::min(call.request().wall_ms, *age_ms);
+}
+
 class KeyListing : public std::enable_shared_from_this<KeyListing> {
   public:
     explicit KeyListing(ApiCall& call)
         : call_(call),
           filter_{parse_key_filters(call)},
           after_(call.arguments().text("after")),
+          before_ms_(parse_older_than(call)),
           limit_(
               call.arguments().number("limit", 1, http_limits::kMaxRecords).value_or(http_limits::kDefaultListedKeys)) {
     }
@@ -49,6 +57,7 @@ class KeyListing : public std::enable_shared_from_this<KeyListing> {
     ApiCall& call_;
     const RecordFilter filter_;
     const std::optional<std::string_view> after_;
+    const std::optional<std::uint64_t> before_ms_;
     const std::uint64_t limit_;
     TopicInfo topic_;
     std::uint64_t own_mesh_ = 0;
@@ -180,7 +189,8 @@ void KeyListing::respond() {
     }
     std::string records;
     for (const auto& [key, record] : table_->records()) {
-        if (!record.value) continue;
+        // Only now is it known which record of a key is its last. A page may thus be empty and still have a successor.
+        if (!record.value || (before_ms_ && record.timestamp_ms >= *before_ms_)) continue;
         records.append(records.empty() ? "" : ",");
         records.append(record_json(call_.name(), record.partition, record.offset, view_of(record), origin_of(record)));
     }

@@ -2,6 +2,7 @@
 
 import json
 import subprocess
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -208,6 +209,32 @@ def test_http_lists_keys_in_pages_and_goes_on_with_their_changes(node):
     fill(sedge, "t", [("b", "hidden"), ("a/1", "new")])
     assert api.values(f"/topics/t/records?key=a/%23&wait=60s&offset={pages[0]['next']}") == ["new"]
     assert "%23" in api.refusal("GET", "/topics/t/keys?key=a/%23/b")
+
+
+def test_older_than_lists_the_keys_whose_last_value_is_old(node):
+    api, sedge = Api(node), Sedge(node)
+    sedge.run("topic", "create", "t", "-p", 3)
+    now_ms, two_hours_ms = int(time.time() * 1000), 7_200_000
+    keys, silent = [f"a/{n:02}" for n in range(30)], ["a/11", "a/12", "a/29"]
+    old = [{"key": key, "value": "old", "timestamp_ms": now_ms - two_hours_ms} for key in [*keys, "b", "a/deleted"]]
+    ahead = {"key": "a/ahead", "value": "x", "timestamp_ms": now_ms + 60_000}
+    api.ok("POST", "/topics/t/records?input=json", [*old, ahead])
+    fill(sedge, "t", [(key, "new") for key in keys if key not in silent])
+    sedge.run("kv", "delete", "t", "a/deleted")
+
+    assert sedge.lines("kv", "list", "t", "a/#", "--older-than", "1h", "-f", "%k\\n") == silent
+    assert sedge.json("kv", "list", "t", "b", "--older-than", "1h")["value"] == "old"
+    for age in ("3h", "36500d"):
+        assert sedge.lines("kv", "list", "t", "--older-than", age) == []
+        assert api.values(f"/topics/t/keys?older_than={age}") == []
+    assert "--older-than" in refusal(sedge, "kv", "list", "t", "--older-than", "soon", code=2)
+
+    path = "/topics/t/keys?key=a/%23&older_than=1h&limit=4"
+    pages = [api.get(path)]
+    while pages[-1]["after"]:
+        pages.append(api.get(f"{path}&after={pages[-1]['after']}"))
+    assert [each["key"] for page in pages for each in page["records"]] == silent
+    assert "is not a duration" in api.refusal("GET", "/topics/t/keys?older_than=soon")
 
 
 def test_an_open_transaction_makes_no_answer_stale(node):
