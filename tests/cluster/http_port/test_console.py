@@ -226,14 +226,10 @@ def test_an_open_transaction_is_shown_and_holds_the_tail(filled, browser):
     wait_until(lambda: values(browser)[:1] == ["249"], "the newest records before the aborted ones")
 
 
-def test_devices_are_listed_with_their_names_as_text(new_node, browser):
-    node = with_mqtt(new_node()).start()
-    device = Device(MARKUP, expiry_s=600).connect(node).subscribe("plant/#")
-    browser.open(node, "devices")
-    for state in ("connected", "absent"):
-        shown = [[MARKUP, state, "plant/#"]]
-        wait_until(lambda shown=shown: [row[:2] + row[4:5] for row in browser.rows("Devices")] == shown, state)
-        device.disconnect()
+def test_internal_topics_come_last(filled, browser):
+    browser.open(filled, "topics")
+    names = wait_until(lambda: [row[0] for row in browser.rows("Topics")], "the topics")
+    assert [name[:2] for name in names] == ["t", "__"]
 
 
 def test_a_retained_message_is_set_shown_as_text_and_cleared(new_node, browser):

@@ -1,5 +1,6 @@
 """The console's tree of keys, and its forms that write."""
 
+import time
 from pathlib import Path
 
 from selenium.webdriver.common.keys import Keys
@@ -56,6 +57,23 @@ def test_the_tree_follows_changes_and_the_keyboard(node: Node, browser: Browser)
     browser.fill("[name=key]", "dev/+", Keys.ENTER)
     wait_until(lambda: [name for name, _ in tree(browser)] == ["dev", "2", "9"], "the keys of the filter")
     assert browser.texts("main :is(img, script, b)") == []
+
+
+def test_values_have_ages_and_silent_keys_are_listed(node: Node, browser: Browser) -> None:
+    api = topic_with(node, {"dev/live": "1"})
+    old = {"key": "dev/dead", "value": "2", "timestamp_ms": int(time.time() - 3 * 3600) * 1000}
+    api.ok("POST", "/topics/t/records?input=json", old)
+    browser.open(node, "topics/t/keys")
+    browser.wait_for("3 h ago", ".tree .age")
+    browser.fill("[name=silent]", "soon")
+    browser.wait_for("Write a duration", "#silence")
+    browser.fill("[name=silent]", "1h")
+    browser.driver.refresh()
+    wait_until(lambda: tree(browser) == [("dev", ""), ("dead", "2")], "only the silent key")
+    write(api, {"dev/dead": "3"})
+    browser.wait_for("0 silent", "#silence")
+    browser.fill("[name=silent]", "1s")
+    wait_until(lambda: tree(browser)[1:] == [("dead", "3"), ("live", "1")], "keys that fall silent")
 
 
 def test_many_keys_take_few_rows_and_the_limit_is_named(node: Node, browser: Browser, tmp_path: Path) -> None:

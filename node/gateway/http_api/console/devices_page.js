@@ -1,10 +1,15 @@
-// The list of MQTT clients.
+// The list of MQTT clients, and the page of one client.
 
-import { get, MAX_LISTED } from "./api.js";
+import { address } from "./address.js";
+import { change, get, MAX_LISTED } from "./api.js";
 import { html, update } from "./dom.js";
 import * as format from "./format.js";
-import { badge, filteredList, listLimit, table } from "./widgets.js";
+import { isAdmin } from "./permissions.js";
+import {
+  actionButton, badge, confirmDialog, factList, filteredList, link, listLimit, onActions, showRejection, table, tally,
+} from "./widgets.js";
 
+const TONES = { connected: "good", absent: "warn", departed: "plain" };
 const MAX_NAMED_FILTERS = 4;
 
 /** @param {object} client */
@@ -14,26 +19,101 @@ function filters({ subscriptions }) {
   return others > 0 ? `${named} and ${format.count(others)} more` : named;
 }
 
+/** @param {object} client */
+const stateBadge = ({ state }) => badge(TONES[state] ?? "plain", state);
+
+/** @param {object} client */
+const isConnected = ({ state }) => state === "connected";
+
+/** Only a stored session has known subscriptions and a backlog. @param {object} client */
+const isStored = ({ state, expiry_s }) => state !== "departed" && expiry_s > 0;
+
+/** @param {object} client */
+const backlog = (client) => (isStored(client) ? `${format.count(client.backlog)}${client.backlog_is_exact ? "" : "+"}` : "–");
+
+/** @param {object} client */
+const searchText = (client) => [client.id, client.state, client.user, client.address].join("\n");
+
+/** @param {object} client */
+function lastChange(client) {
+  if (isConnected(client)) return format.ago(client.connected_ms);
+  return [format.ago(client.disconnected_ms), " ", html("div", { class: "hint" }, format.visible(client.disconnect_reason))];
+}
+
 const COLUMNS = [
-  { title: "Client", cell: (each) => format.visible(each.id) },
-  { title: "State", cell: (each) => badge(each.state === "connected" ? "good" : "plain", each.state) },
-  { title: "User", cell: (each) => format.visible(each.user) },
-  { title: "Node", optional: true, cell: (each) => format.visible(each.node) },
-  { title: "Subscriptions", optional: true, cell: (each) => (each.expiry_s > 0 ? filters(each) : "clean session") },
-  { title: "Backlog", numeric: true, cell: (each) => (each.expiry_s > 0 ? format.count(each.backlog) : "") },
+  { title: "Client", cell: (each) => link("devices", each.id) },
+  { title: "State", cell: stateBadge },
+  { title: "Since", cell: lastChange },
+  { title: "User", optional: true, cell: (each) => format.text(each.user) },
+  { title: "Address", optional: true, cell: (each) => format.text(each.address) },
+  { title: "Node", optional: true, cell: (each) => format.text(each.node) },
+  { title: "Subscriptions", optional: true, cell: (each) => (isStored(each) ? filters(each) : isConnected(each) ? "clean session" : "–") },
+  { title: "Backlog", numeric: true, optional: true, cell: backlog },
 ];
 
 /** @returns {import("./main.js").Page} */
 export function devicesPage() {
-  const list = filteredList("Filter by client", (each) => each.id, (rows, isFiltered) =>
-    table("Devices", COLUMNS, rows, isFiltered ? "No client matches." : "No MQTT client has a session."));
-  const notes = html("div");
+  const list = filteredList("Filter by client, state, user or address", searchText, (rows, isFiltered) =>
+    table("Devices", COLUMNS, rows, isFiltered ? "No client matches." : "The mesh knows no MQTT client."));
+  const [head, foot] = [html("div"), html("div")];
   async function refresh() {
-    const { clients, more } = await get(["mqtt", "clients"], { limit: MAX_LISTED });
-    list.show(clients);
-    update(notes,
-      clients.length > 0 && html("p", { class: "hint" }, html("code", {}, "sedge mqtt client disconnect ID"), " closes a connection."),
-      listLimit("devices", more));
+    const listed = await get(["mqtt", "clients"], { limit: MAX_LISTED }).catch((error) => showRejection(head, error));
+    list.element.hidden = foot.hidden = !listed;
+    if (!listed) return;
+    update(head, tally(TONES, listed.clients));
+    list.show(listed.clients);
+    update(foot,
+      listed.clients.length > 0 && html("p", { class: "hint" }, "An absent device has a stored session, and a departed one has none."),
+      listLimit("devices", listed.more));
   }
-  return { title: "Devices", element: html("div", {}, list.element, notes), refresh };
+  return { title: "Devices", element: html("div", {}, head, list.element, foot), refresh };
+}
+
+const NEVER_EXPIRES_S = 0xffff_ffff;
+
+/** @param {object} client */
+function sessionTerms({ state, expiry_s }) {
+  if (state === "departed") return "none";
+  if (expiry_s === 0) return "ends with the connection";
+  return expiry_s === NEVER_EXPIRES_S ? "never expires" : `expires after ${format.duration(expiry_s * 1000)} offline`;
+}
+
+/** @param {object} client */
+const facts = (client) => [
+  ["State", stateBadge(client)],
+  ["Last connect", format.moment(client.connected_ms)],
+  ["Last disconnect", format.moment(client.disconnected_ms)],
+  ["Reason for it", format.text(client.disconnect_reason)],
+  ["Address", format.text(client.address)],
+  ["User", format.text(client.user)],
+  ["Node", format.text(client.node)],
+  ["Session", sessionTerms(client)],
+  ["Will", client.has_will ? "yes" : "no"],
+  ["Backlog", backlog(client)],
+];
+
+const SUBSCRIPTION_COLUMNS = [
+  { title: "Filter", cell: (each) => format.visible(each.filter) },
+  { title: "QoS", numeric: true, cell: (each) => each.qos },
+];
+
+/** @param {object} session @param {string} id @returns {import("./main.js").Page} */
+export function devicePage(session, id) {
+  const [element, path, name] = [html("div"), ["mqtt", "clients", id], format.visible(id)];
+  async function refresh() {
+    const client = await get(path).catch((error) => showRejection(element, error));
+    if (!client) return;
+    update(element,
+      factList(facts(client)),
+      isAdmin(session) && html("div", { class: "controls" }, actionButton("disconnect", "Disconnect", { hidden: !isConnected(client) }),
+        actionButton("delete", client.state === "departed" ? "Forget" : "Delete the session")),
+      isStored(client) && [html("h2", {}, "Subscriptions"), table("Subscriptions", SUBSCRIPTION_COLUMNS, client.subscriptions, "There are none.")]);
+  }
+  onActions(element, {
+    disconnect: () => confirmDialog(`Disconnect ${name}?`, "The node publishes the device's will. The device may connect again.",
+      "Disconnect", () => change("POST", [...path, "disconnect"], {})),
+    delete: () => confirmDialog(`Delete ${name}?`, "If the device has a session, it loses its connection, its subscriptions and its backlog.",
+      "Delete", () => change("DELETE", path, {}).then(() => location.assign(address(["devices"])))),
+  });
+  return { title: `Device ${name}`, element, refresh };
 }

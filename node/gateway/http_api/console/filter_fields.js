@@ -14,12 +14,16 @@ const USUAL_SPANS = ["-5m", "-15m", "-1h", "-6h", "-24h", "-7d", "-30d"];
 /** @param {string} text */
 export const isRelative = (text) => text === "now" || RELATIVE.test(text);
 
+/** Milliseconds, or null if the text is no duration such as "90s" or "1h30m". @param {string} text */
+export function parseDuration(text) {
+  if (!RELATIVE.test(`-${text}`)) return null;
+  return [...text.matchAll(/(\d+)(\w)/g)].reduce((ms, [, count, unit]) => ms + count * UNITS_MS[unit], 0);
+}
+
 /** Unix milliseconds, or null for "". A time without a zone is local. Throws if the text is no time. @param {string} text */
 export function parseTime(text) {
   if (text === "") return null;
-  if (isRelative(text)) {
-    return Math.max(0, [...text.matchAll(/(\d+)(\w)/g)].reduce((ms, [, count, unit]) => ms - count * UNITS_MS[unit], Date.now()));
-  }
+  if (isRelative(text)) return Math.max(0, Date.now() - parseDuration(text.split("-")[1] ?? "0s"));
   if (/^\d{9,13}$/.test(text)) return Number(text) * (text.length <= 11 ? 1000 : 1);
   const [, day, clock = "00:00", zone = ""] = CALENDAR.exec(text) ?? [];
   const ms = day && new Date(day).toJSON()?.startsWith(day) ? Date.parse(`${day}T${clock}${zone}`) : NaN;

@@ -26,6 +26,13 @@ export function duration(ms) {
   return `${count(ms / unitMs)} ${unit}`;
 }
 
+/** Clocks may differ by a few seconds. @param {?number} unixMs @param {number} nowMs */
+export function ago(unixMs, nowMs = Date.now()) {
+  if (unixMs == null) return UNKNOWN;
+  const ms = nowMs - unixMs;
+  return ms < -5000 ? `in ${duration(-ms)}` : `${duration(Math.max(ms, 0))} ago`;
+}
+
 /** @param {number} number @param {string} noun */
 export const plural = (number, noun) => `${count(number)} ${noun}${number === 1 ? "" : "s"}`;
 
@@ -53,6 +60,15 @@ export function zone(unixMs) {
 
 /** @param {number} unixMs */
 export const zonedTime = (unixMs) => `${time(unixMs)} ${zone(unixMs)}`;
+
+/** To the second. @param {?number} unixMs */
+export const moment = (unixMs) => (unixMs == null ? UNKNOWN : zonedTime(unixMs).replace(/\.\d{3} /, " "));
+
+/** @param {?string} value empty if unknown */
+export const text = (value) => (value ? visible(value) : UNKNOWN);
+
+/** @param {string} name such as "caught_up" */
+export const words = (name) => name.replaceAll("_", " ");
 
 /** Escapes control characters and those that reorder text; keeps tabs and line feeds. @param {string} text */
 export function visible(text) {

@@ -5,7 +5,7 @@ import { html, update } from "./dom.js";
 import * as format from "./format.js";
 import { sum } from "./history.js";
 import { plot, sparkline } from "./plot.js";
-import { bar, filteredList, link, listLimit, table } from "./widgets.js";
+import { bar, filteredList, internalLast, link, listLimit, table } from "./widgets.js";
 
 /** @typedef {import("./history.js").History} History */
 
@@ -48,7 +48,7 @@ export function groupPage(history, name) {
         { title: "Committed", numeric: true, cell: (each) => format.count(each.committed) },
         { title: "End", numeric: true, optional: true, cell: (each) => format.count(each.end) },
         { title: "Lag", numeric: true, cell: (each) => [bar("Lag", each.lag, largest), format.count(each.lag)] },
-      ], partitions, "The group has committed no offsets."),
+      ], internalLast(partitions), "The group has committed no offsets."),
       html("h2", {}, "Members"),
       table("Members", [
         { title: "Member", cell: (each) => [each.member, each.instance && ` (static: ${each.instance})`] },

@@ -9,7 +9,7 @@ import { keyLabel } from "./key_tree_view.js";
 import { headers } from "./record_list.js";
 import { numericFields } from "./value_tree.js";
 import { ValueView } from "./value_view.js";
-import { onActions } from "./widgets.js";
+import { actionButton, onActions } from "./widgets.js";
 import { deleteKey, editValue, isEditable, publishRecord } from "./write_dialogs.js";
 
 const MAX_PLOT_LINKS = 12;
@@ -20,9 +20,6 @@ function rangeWith({ timestamp_ms }) {
   const hours = (Date.now() - timestamp_ms) / HOUR_MS;
   return [[0.5, "-1h"], [12, "-24h"], [84, "-7d"], [360, "-30d"]].find(([most]) => hours < most)?.[1];
 }
-
-/** @param {string} action @param {string} label */
-const actionButton = (action, label) => html("button", { type: "button", "data-action": action }, label);
 
 export class KeyPanel {
   #head = html("div");

@@ -17,12 +17,6 @@ const NAME_CHARACTERS = 200;
 /** @param {string} path or one level of it */
 export const keyLabel = (path) => format.visible(path.replace(BINARY, "base64 ")) || "(empty)";
 
-/** @param {number} timestampMs */
-function age(timestampMs) {
-  const ms = Date.now() - timestampMs;
-  return ms < -5000 ? `in ${format.duration(-ms)}` : format.duration(Math.max(ms, 0));
-}
-
 export class KeyTreeView {
   #rowsElement = html("div", { role: "none" });
   #canvas = html("div", { role: "none" }, this.#rowsElement);
@@ -35,6 +29,8 @@ export class KeyTreeView {
   #choices = new Map();
   #beginsUnfolded = false;
   #wanted = "";
+  /** @type {?number} */
+  #silentMs = null;
   /** @type {{branch: Branch, isOpen: boolean, position: number, siblings: number}[]} */
   #rows = [];
 
@@ -65,17 +61,23 @@ export class KeyTreeView {
     this.draw();
   }
 
-  /** Leaves only the keys that contain a text. @param {string} text */
-  search(text) {
+  /** Leaves only the keys that contain a text, and whose values are older than `silentMs`. @param {string} text @param {?number} silentMs */
+  search(text, silentMs) {
+    this.#silentMs = silentMs;
     this.#wanted = text.trim().toLowerCase();
     this.#choices.clear();
     this.element.scrollTop = 0;
     this.begin(this.#tree);
   }
 
-  /** @param {string} path */
-  matches(path) {
-    return path.toLowerCase().includes(this.#wanted);
+  /** @param {object} record */
+  matches({ key, key_base64, timestamp_ms }) {
+    const isOldEnough = this.#silentMs == null || Date.now() - timestamp_ms > this.#silentMs;
+    return isOldEnough && (key ?? key_base64).toLowerCase().includes(this.#wanted);
+  }
+
+  get #isSearching() {
+    return this.#wanted !== "" || this.#silentMs != null;
   }
 
   get isEmpty() {
@@ -94,15 +96,15 @@ export class KeyTreeView {
 
   /** @param {Branch} branch */
   #hasMatch(branch) {
-    return this.matches(branch.path) || (branch.hasChildren && branch.children.some((child) => this.#hasMatch(child)));
+    return (branch.record && this.matches(branch.record)) || (branch.hasChildren && branch.children.some((child) => this.#hasMatch(child)));
   }
 
   /** @param {Branch} parent */
   #addRows(parent) {
-    const children = this.#wanted ? parent.children.filter((child) => this.#hasMatch(child)) : parent.children;
+    const children = this.#isSearching ? parent.children.filter((child) => this.#hasMatch(child)) : parent.children;
     children.forEach((branch, index) => {
       const isOpen = branch.hasChildren &&
-        (this.#choices.get(branch.path) ?? (this.#beginsUnfolded || this.#wanted !== "" || children.length === 1));
+        (this.#choices.get(branch.path) ?? (this.#beginsUnfolded || this.#isSearching || children.length === 1));
       // The first key of a second branch must not fold the first.
       if (isOpen && children.length === 1) this.#choices.set(branch.path, true);
       this.#rows.push({ branch, isOpen, position: index + 1, siblings: children.length });
@@ -126,7 +128,7 @@ export class KeyTreeView {
     html("span", { class: "name" }, keyLabel(branch.name.slice(0, NAME_CHARACTERS))),
     html("span", { class: "count" }, hasChildren && below),
     html("samp", {}, record && valueLine(record)),
-    html("span", { class: "age" }, record && age(record.timestamp_ms)));
+    html("span", { class: "age" }, record && format.ago(record.timestamp_ms)));
   }
 
   #selectedIndex() {

@@ -4,14 +4,14 @@ import { currentQuery, setQuery } from "./address.js";
 import { get, queryText } from "./api.js";
 import { saveRecords } from "./csv.js";
 import { html, update } from "./dom.js";
-import { KeyFields } from "./filter_fields.js";
+import { KeyFields, parseDuration } from "./filter_fields.js";
 import * as format from "./format.js";
 import { KeyPanel } from "./key_panel.js";
 import { BINARY, KeyTree, MAX_CHARACTERS, MAX_KEYS } from "./key_tree.js";
 import { KeyTreeView } from "./key_tree_view.js";
 import { NO_RIGHTS, rightsOn } from "./permissions.js";
 import { gapIn, inTimeOrder, LARGEST_PAGE, pause, persist, Reading, RecordReader, SEARCH_MS } from "./record_reader.js";
-import { button, controls, field, notice, textInput, topicTabs } from "./widgets.js";
+import { badge, button, controls, field, notice, textInput, topicTabs } from "./widgets.js";
 import { publishRecord } from "./write_dialogs.js";
 
 /** Further behind than this, a new listing is quicker than reading every change. */
@@ -32,6 +32,8 @@ class KeyBrowser {
   #panel = new KeyPanel();
   #keys = new KeyFields();
   #find = textInput({ name: "find", type: "search", value: currentQuery().get("find") });
+  #silent = textInput({ name: "silent", type: "search", class: "duration", placeholder: "such as 1h", value: currentQuery().get("silent") });
+  #silence = html("span", { id: "silence", class: "hint" });
   #live = html("input", { name: "live", type: "checkbox", checked: currentQuery().get("live") !== "0" });
   #publish = button("Publish a record", () => this.#onPublish(), { name: "publish", hidden: true });
   #status = html("span", { id: "reading", class: "hint" });
@@ -40,7 +42,7 @@ class KeyBrowser {
   #tabs = html("div");
   #empty = html("p", { class: "card empty", hidden: true });
   #reading = new Reading();
-  #redrawing = setInterval(() => this.#view.draw(), REDRAW_MS);
+  #redrawing = setInterval(() => this.#onTick(), REDRAW_MS);
   #linking = 0;
   /** Where the changes go on; null until the keys are listed. */
   #cursor = null;
@@ -52,22 +54,20 @@ class KeyBrowser {
     this.#name = name;
     const query = currentQuery();
     this.#view.selected = query.has("selected_base64") ? BINARY + query.get("selected_base64") : query.get("selected");
-    this.#view.search(this.#find.value);
+    this.#view.search(this.#find.value, this.#silentMs);
     const form = controls(() => this.#submit(), this.#keys.element, html("button", { class: "primary" }, "Show"),
-      field("Find in the list", this.#find), html("label", { class: "switch" }, this.#live, "Live"));
+      field("Find in the list", this.#find), field("Silent for over", this.#silent), html("label", { class: "switch" }, this.#live, "Live"));
     const actions = html("span", { class: "actions" }, button("Download CSV", () => this.#save(), { name: "csv" }), this.#publish);
-    this.element = html("div", {}, this.#tabs, form, html("p", { class: "controls" }, this.#status, actions), this.#outcome, this.#notices,
-      html("div", { class: "keys" }, html("div", {}, this.#empty, this.#view.element), this.#panel.element));
-    this.#find.addEventListener("input", () => {
-      setQuery({ find: this.#find.value });
-      this.#view.search(this.#find.value);
-      this.#draw();
-    });
-    this.#find.addEventListener("keydown", (event) => {
-      if (event.key !== "Enter") return;
-      event.preventDefault();
-      this.#view.element.focus();
-    });
+    this.element = html("div", {}, this.#tabs, form, html("p", { class: "controls" }, this.#status, this.#silence, actions),
+      this.#outcome, this.#notices, html("div", { class: "keys" }, html("div", {}, this.#empty, this.#view.element), this.#panel.element));
+    for (const input of [this.#find, this.#silent]) {
+      input.addEventListener("input", () => this.#onSearch());
+      input.addEventListener("keydown", (event) => {
+        if (event.key !== "Enter") return;
+        event.preventDefault();
+        this.#view.element.focus();
+      });
+    }
     this.#live.addEventListener("change", () => {
       setQuery({ live: this.#live.checked ? null : "0" });
       this.#read();
@@ -101,6 +101,27 @@ class KeyBrowser {
     this.begin();
   }
 
+  get #silentMs() {
+    return parseDuration(this.#silent.value.replaceAll(" ", "").replace("min", "m"));
+  }
+
+  #matchingRecords() {
+    return [...this.#tree.root.records()].filter((each) => this.#view.matches(each));
+  }
+
+  #onSearch() {
+    setQuery({ find: this.#find.value, silent: this.#silent.value });
+    this.#view.search(this.#find.value, this.#silentMs);
+    this.#draw();
+  }
+
+  /** A key becomes silent without any event. A paused page cannot know that it has. */
+  #onTick() {
+    if (this.#silentMs == null || !this.#live.checked) return this.#view.draw();
+    this.#view.show();
+    this.#draw();
+  }
+
   #onSelect() {
     const path = this.#view.selected;
     const query = path.startsWith(BINARY) ? { selected: null, selected_base64: path.slice(1) } : { selected: path, selected_base64: null };
@@ -114,7 +135,7 @@ class KeyBrowser {
   }
 
   #save() {
-    const records = [...this.#tree.root.records()].filter((each) => this.#view.matches(each.key ?? each.key_base64));
+    const records = this.#matchingRecords();
     const isWhole = this.#cursor != null && this.#lacks().length === 0;
     saveRecords(`${this.#name}-keys${isWhole ? "" : "-incomplete"}`, records);
     update(this.#outcome, html("p", { class: "hint" }, `Saved the last values of ${format.plural(records.length, "key")}.`));
@@ -206,6 +227,9 @@ class KeyBrowser {
     this.#empty.hidden = !this.#view.isEmpty || this.#cursor == null;
     this.#view.element.classList.toggle("bare", this.#view.isEmpty);
     update(this.#empty, isFiltered ? "No key matches." : "No record that you may read has a key and a value.");
+    update(this.#silence, this.#silentMs == null
+      ? this.#silent.value.trim() !== "" && "Write a duration such as 90s, 15m, 1h or 7d."
+      : badge("warn", `${format.count(this.#matchingRecords().length)} silent`));
     update(this.#notices, this.#lacks().map((each) => notice(each)));
     this.#showSelected();
   }

@@ -24,7 +24,7 @@ function stallCard(title, stall) {
   return html("section", { class: "card health bad stall" },
     html("h2", {}, title),
     html("div", {}, badge("bad", format.visible(stall.reason)), " ", advice(stall.message)),
-    stall.since_ms && html("p", { class: "hint" }, `Since ${format.time(stall.since_ms).slice(0, -4)} ${format.zone(stall.since_ms)}`));
+    stall.since_ms && html("p", { class: "hint" }, `Since ${format.moment(stall.since_ms)}`));
 }
 
 /** @param {object} shown */
@@ -63,7 +63,7 @@ function facts(shown) {
     ["State", stateBadge(shown)],
     ["Catches up in", catchUp(shown)],
     ["Remote", `${shown.remotes.join(", ")} (${shown.public_key ? "encrypted" : "not encrypted"})`],
-    ["Last contact", shown.last_contact_ms ? `${format.time(shown.last_contact_ms).slice(0, -4)} ${format.zone(shown.last_contact_ms)}` : "never"],
+    ["Last contact", shown.last_contact_ms ? format.moment(shown.last_contact_ms) : "never"],
     ["Runs on", shown.node ?? "–"],
     ["Copies", copies(shown)],
     ["Copied", `${format.plural(shown.copied_records, "record")}, ${format.bytes(shown.copied_bytes)}`],

@@ -2,7 +2,7 @@
 
 import { currentPath } from "./address.js";
 import { forgetCredentials, get } from "./api.js";
-import { devicesPage } from "./devices_page.js";
+import { devicePage, devicesPage } from "./devices_page.js";
 import { html, update } from "./dom.js";
 import { groupPage, groupsPage } from "./group_pages.js";
 import { History } from "./history.js";
@@ -13,6 +13,7 @@ import { plotPage } from "./plot_page.js";
 import { recordsPage } from "./records_page.js";
 import { retainedPage } from "./retained_page.js";
 import { signInPage } from "./sign_in_page.js";
+import { sitePage, sitesPage } from "./site_pages.js";
 import { topicPage, topicsPage } from "./topic_pages.js";
 import { transactionsPage } from "./transactions_page.js";
 import { entriesPage, entryPage } from "./zmq_pages.js";
@@ -49,10 +50,11 @@ function pageAt([section, name, part]) {
   if (section === "topics") return name ? topicPage(session, history, name) : topicsPage(history);
   if (section === "groups") return name ? groupPage(history, name) : groupsPage(history);
   if (section === "transactions") return transactionsPage();
-  if (section === "devices") return devicesPage();
+  if (section === "devices") return name ? devicePage(session, name) : devicesPage();
   if (section === "retained") return retainedPage();
   if (section === "zmq") return name ? entryPage(name) : entriesPage();
   if (section === "links") return name ? linkPage(history, name) : linksPage(history);
+  if (section === "sites") return name ? sitePage(session, name) : sitesPage(session);
   return meshPage(session, history);
 }
 

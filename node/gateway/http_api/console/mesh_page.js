@@ -7,7 +7,7 @@ import * as format from "./format.js";
 import { condition, nodeRoles, replicationLinks } from "./mesh_model.js";
 import { meshPicture } from "./mesh_picture.js";
 import { plot, sparkline } from "./plot.js";
-import { badge, bar, link, listLimit, table } from "./widgets.js";
+import { badge, bar, internalLast, link, listLimit, table } from "./widgets.js";
 
 const MAX_SUBJECTS = 6;
 const MAX_LAGGING_GROUPS = 5;
@@ -129,7 +129,7 @@ export function meshPage(session, history) {
         html("section", {}, html("h2", {}, "Lagging groups"), laggingGroups(history, groups))),
       html("h2", {}, "Nodes"),
       table("Nodes", NODE_COLUMNS, roles),
-      moves.count > 0 && [html("h2", {}, format.plural(moves.count, "move")), table("Moves", MOVE_COLUMNS, moves.moves)],
+      moves.count > 0 && [html("h2", {}, format.plural(moves.count, "move")), table("Moves", MOVE_COLUMNS, internalLast(moves.moves))],
       listLimit("topics", topics?.more));
   }
   return { title: "Mesh", element, refresh };

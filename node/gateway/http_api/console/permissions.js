@@ -33,12 +33,15 @@ function rightsOf(permissions) {
   };
 }
 
+/** In an open mesh everybody is. @param {object} session */
+export const isAdmin = ({ needs_user, user }) => !needs_user || user === "admin";
+
 export const NO_RIGHTS = rightsOf([]);
 
 /** @param {object} session @param {string} topic @returns {Promise<Rights>} */
 export async function rightsOn({ needs_user, user }, topic) {
   if (topic.startsWith("__")) return NO_RIGHTS; // the mesh's own topics
-  if (!needs_user || user === "admin") return rightsOf([{ operation: "manage" }]);
+  if (isAdmin({ needs_user, user })) return rightsOf([{ operation: "manage" }]);
   // The user "*" exists only once it has a permission.
   const holders = await Promise.all([user, "*"].map((name) => get(["users", name]).catch(() => ({ permissions: [] }))));
   const names = (pattern) => (pattern.endsWith("*") ? topic.startsWith(pattern.slice(0, -1)) : topic === pattern);

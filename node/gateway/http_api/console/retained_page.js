@@ -14,7 +14,7 @@ const actionButton = (action, label, { mqtt_topic: name }) =>
 
 const COLUMNS = [
   { title: "MQTT topic", cell: (each) => format.visible(each.mqtt_topic) },
-  { title: "Value", cell: valueLine },
+  { title: "Value", cell: (each) => html("samp", {}, valueLine(each)) },
   { title: "Published", optional: true, cell: (each) => format.time(each.timestamp_ms) },
   { title: "Change", cell: (each) => [actionButton("edit", "Edit", each), " ", actionButton("clear", "Clear", each)] },
 ];

@@ -7,7 +7,7 @@ import * as format from "./format.js";
 import { sum } from "./history.js";
 import { NO_RIGHTS, rightsOn } from "./permissions.js";
 import { plot, sparkline } from "./plot.js";
-import { badge, bar, filteredList, link, listLimit, onActions, table, topicTabs } from "./widgets.js";
+import { badge, bar, filteredList, internalLast, link, listLimit, onActions, table, topicTabs } from "./widgets.js";
 import { editTopicSetting } from "./write_dialogs.js";
 
 /** @typedef {import("./history.js").History} History */
@@ -53,7 +53,7 @@ export function topicsPage(history) {
     update(plots,
       plot("Records written", history.series("rate"), format.rate),
       plot("Size of all topics", history.series("bytes"), format.bytes));
-    list.show(items);
+    list.show(internalLast(items));
     update(footer, listLimit("topics", more));
   }
   return { title: "Topics", element: html("div", {}, plots, list.element, footer), refresh };

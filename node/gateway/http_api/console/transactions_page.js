@@ -3,7 +3,7 @@
 import { getList } from "./api.js";
 import { html, update } from "./dom.js";
 import * as format from "./format.js";
-import { badge, link, listLimit, table } from "./widgets.js";
+import { badge, internalLast, link, listLimit, table } from "./widgets.js";
 
 const MAX_NAMED_PARTITIONS = 8;
 
@@ -12,7 +12,7 @@ const seconds = (ms) => `${format.count(Math.round(ms / 1000))} s`;
 
 /** @param {object} transaction */
 function partitionLinks({ partitions }) {
-  const named = partitions.slice(0, MAX_NAMED_PARTITIONS);
+  const named = internalLast(partitions).slice(0, MAX_NAMED_PARTITIONS);
   return [
     named.map((each, index) => [index > 0 && ", ", link("topics", each.topic), `/${each.partition}`]),
     partitions.length > named.length && ` and ${format.count(partitions.length - named.length)} more`,

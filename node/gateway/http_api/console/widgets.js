@@ -3,7 +3,7 @@
 import { address, currentQuery, setQuery } from "./address.js";
 import { MAX_LISTED } from "./api.js";
 import { html, update } from "./dom.js";
-import { count, visible } from "./format.js";
+import { count, visible, words } from "./format.js";
 
 /** @typedef {import("./dom.js").Content} Content */
 /** @typedef {{title: string, cell: (row: any) => Content, numeric?: boolean, optional?: boolean}} Column */
@@ -35,8 +35,26 @@ export const factList = (facts) =>
 /** @param {string} label @param {?number} value @param {number} most */
 export const bar = (label, value, most) => html("progress", { value: value ?? 0, max: most || 1, "aria-label": label });
 
-/** @param {"topics" | "groups" | "links"} section @param {string} name */
-export const link = (section, name) => html("a", { href: address([section, name]) }, name);
+/** @param {"topics" | "groups" | "links" | "devices" | "sites"} section @param {string} name */
+export const link = (section, name) => html("a", { href: address([section, name]) }, visible(name));
+
+/** Moves the rows of the mesh's own topics to the end. @param {{topic: string}[]} rows */
+export const internalLast = (rows) => [...rows].sort((a, b) => a.topic.startsWith("__") - b.topic.startsWith("__"));
+
+/** How many rows are in each state. @param {Record<string, string>} tones by state @param {{state: string}[]} rows */
+export function tally(tones, rows) {
+  return html("p", { class: "controls tally" }, Object.entries(tones).map(([state, tone]) => {
+    const found = rows.filter((row) => row.state === state).length;
+    return found > 0 && badge(tone, `${count(found)} ${words(state)}`);
+  }));
+}
+
+/** Shows a missing permission or object in place of the content. Throws other errors. @param {Element} parent @param {Error} error */
+export function showRejection(parent, error) {
+  const title = { 403: "You need a permission", 404: "Not found" }[error.status];
+  if (!title) throw error;
+  update(parent, html("section", { class: "card health warn rejection" }, html("h2", {}, title), html("p", {}, advice(error.message))));
+}
 
 /** @param {string} label @param {HTMLElement} input */
 export const field = (label, input) => html("label", {}, html("span", {}, label), input);
@@ -50,6 +68,9 @@ export function button(label, onClick, attributes = {}) {
   element.addEventListener("click", onClick);
   return element;
 }
+
+/** @param {string} action see `onActions` @param {string} label @param {import("./dom.js").Attributes} attributes */
+export const actionButton = (action, label, attributes = {}) => html("button", { type: "button", "data-action": action, ...attributes }, label);
 
 /** For the buttons with `data-action` that `update` puts into `parent`. @param {Element} parent @param {Record<string, (data: DOMStringMap) => void>} actions */
 export function onActions(parent, actions) {
@@ -92,6 +113,12 @@ export function openDialog(title, content, verb, submit) {
   dialog.addEventListener("close", () => dialog.remove());
   document.querySelector("main").append(dialog);
   dialog.showModal();
+}
+
+/** Begins with the focus on Cancel. @param {string} title @param {string} effect @param {string} verb @param {() => Promise<void>} submit */
+export function confirmDialog(title, effect, verb, submit) {
+  openDialog(title, html("p", {}, effect), verb, submit);
+  document.querySelector("dialog .controls [type=button]").focus();
 }
 
 /** The views of one topic. The key filters and the time range go along. @param {string} topic @param {string} current */

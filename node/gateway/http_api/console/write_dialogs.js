@@ -6,7 +6,7 @@ import * as format from "./format.js";
 import { base64Of, bytesOf } from "./msgpack.js";
 import { parseJson } from "./value_tree.js";
 import { ValueView } from "./value_view.js";
-import { field, openDialog, textInput } from "./widgets.js";
+import { confirmDialog, field, openDialog, textInput } from "./widgets.js";
 
 const NOT_FOUND = 404;
 const PRECONDITION_FAILED = 412;
@@ -149,11 +149,10 @@ export function setRetained(message, onDone) {
 
 /** @param {string} name @param {(outcome: string) => void} onDone */
 export function clearRetained(name, onDone) {
-  openDialog(`Clear ${format.visible(name)}?`, [html("p", {}, "Its subscribers get an empty message.")], "Clear", async () => {
+  confirmDialog(`Clear ${format.visible(name)}?`, "Its subscribers get an empty message.", "Clear", async () => {
     await change("DELETE", ["mqtt", "retained"], { query: { mqtt_topic: name } });
     onDone(`Cleared ${format.visible(name)}.`);
   });
-  document.querySelector("dialog .controls [type=button]").focus();
 }
 
 /** @param {object} topic @param {string | undefined} name @param {(topic: object) => void} onDone */
