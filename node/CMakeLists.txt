@@ -41,6 +41,7 @@ if(SEDGE_INSTALL)
     install(FILES sedged.service DESTINATION lib/systemd/system)
     install(FILES sedged.sysusers DESTINATION lib/sysusers.d RENAME sedged.conf)
     install(FILES sedge.toml prometheus-rules.yml grafana-dashboard.json ../README.md ../CHANGELOG.md ../LICENSE ../schema/PROTOCOL.md DESTINATION share/doc/sedge)
+    install(FILES keepalived.conf sedge.avahi.service DESTINATION share/doc/sedge)
     # The manual's relative links expect the layout of the source tree.
     install(DIRECTORY ../docs DESTINATION share/doc/sedge)
     install(DIRECTORY ../client/examples DESTINATION share/doc/sedge REGEX "/(build|node_modules|target|__pycache__|sedge-example)$" EXCLUDE)
