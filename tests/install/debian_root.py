@@ -100,6 +100,7 @@ class DebianRoot:
         command = ["systemd-nspawn", "--quiet", f"--directory={self.path}"]
         command += [f"--machine=sedge-test-{os.getpid()}-{self.path.name}"]
         command += [f"--network-namespace-path=/run/netns/{network}" if network else "--private-network"]
+        command += ["--capability=CAP_NET_ADMIN"]  # for keepalived
         command += ["--register=no", "--link-journal=no", "--resolv-conf=off", "--timezone=off"]
         command += ["--console=passive", f"--bind-ro={self._repository}:/repository"]
         if not Path("/run/systemd/system").exists():

@@ -1,16 +1,22 @@
 """The tutorial, word for word, on Debian systems with systemd and sshd, in network namespaces without DNS."""
 
+import json
 import shutil
+import time
 
 import pytest
-from debian_root import PROJECT, run
+from debian_root import PROJECT, run, wait_until
 
 from harness import Net
 from harness.examples import commands_of, keeps_promise, promised_lines, shell_blocks
 from harness.net import ip
+from harness.sensor import Sensor
 
 MACHINES = {"laptop": 100, "box1": 1, "box2": 2, "box3": 3, "hub": 9}
 USER = {"user": 1000, "variables": {"HOME": "/home/operator1"}}
+BOXES = ("box1", "box2", "box3")
+COMMON = "10.0.0.10"
+ADMIN = "sedge/bin/sedge -n 10.0.0.1,10.0.0.2,10.0.0.3 --mesh-key keys/mesh.key --identity keys/admin.key_secret"
 END = "end of the example"
 
 
@@ -31,8 +37,15 @@ def empty_box(new_root):
 
 
 @pytest.fixture
-def machines(empty_box):
-    net, started = Net(len(MACHINES) - 1), {}
+def net():
+    made = Net(len(MACHINES) - 1)
+    yield made
+    made.clean_up()
+
+
+@pytest.fixture
+def machines(empty_box, net):
+    started = {}
     try:
         for place, (name, number) in enumerate(MACHINES.items()):
             ip("-n", net.space(place), "address", "flush", "dev", "eth0")
@@ -44,14 +57,45 @@ def machines(empty_box):
             machine.start(with_systemd=name != "laptop", network=net.space(place))
         yield started
         for name in list(started)[1:]:
-            print(started[name].sh("journalctl --no-pager --lines=40 --unit=sedged"))
+            print(started[name].sh("journalctl --no-pager --lines=40 --unit=sedged --unit=keepalived"))
     finally:
         for machine in started.values():
             machine.stop()
-        net.clean_up()
 
 
-def test_tutorial(machines, tarball):
+def holders(machines):
+    return [name for name in BOXES if f" {COMMON}/" in machines[name].sh("ip -brief address")]
+
+
+def check_power_cut(machines, net):
+    """The box with the common address loses power while a device is connected to it."""
+    laptop, [name] = machines["laptop"], holders(machines)
+    box, place = machines[name], list(MACHINES).index(name)
+    ca = laptop.file("/home/operator1/tls/ca.pem")
+    with Sensor(COMMON, 8883, ca=ca, login=("boiler", "boiler-password")) as sensor:
+        sensor.report(3)
+        began = time.monotonic()
+        net.cut(place)  # first, so that the box closes no connection
+        box.stop()
+        try:
+            sensor.report(1)
+            pause_s = time.monotonic() - began
+            sensor.report(2)
+            acknowledged = set(sensor.acknowledged)
+            stored = laptop.sh(f"cd; {ADMIN} --json consume readings -e 2>/dev/null", **USER).splitlines()
+        finally:
+            net.heal(place)
+            ip("-n", net.space(place), "address", "flush", "to", COMMON)
+            box.start(with_systemd=True, network=net.space(place))
+    print(f"the first acknowledgement came {pause_s:.1f} s after the power cut of {name}")
+    assert acknowledged <= {json.loads(line)["value"] for line in stored}
+    assert pause_s < 10
+    wait_until(lambda: "to 200" in box.sh("journalctl --boot --unit=keepalived"), "the box has its full priority")
+    laptop.sh(f"cd; {ADMIN} cluster wait", **USER)
+    assert len(holders(machines)) == 1 and name not in holders(machines)
+
+
+def test_tutorial(machines, net, tarball):
     laptop, blocks = machines["laptop"], shell_blocks(PROJECT / "docs/guide/tutorial.md")
     shutil.copy(tarball, laptop.file("/home/operator1"))
     commands = [command for block in blocks for command in commands_of(block)]
@@ -61,3 +105,5 @@ def test_tutorial(machines, tarball):
     for command, screen in zip(commands, screens, strict=True):
         assert keeps_promise(command, screen), command + screen
     assert "".join(screens).count("159 F") == 1
+    assert "oslo" in screens[commands.index("at_hub site list\n")]
+    check_power_cut(machines, net)
