@@ -1,4 +1,5 @@
 #include "node/io/listener/threaded_port.h"
+#include "node/core/access/user_directory.h"
 
 #include <cstring>
 #include <memory>
