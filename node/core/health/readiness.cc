@@ -3,13 +3,15 @@
 #include <set>
 #include <string>
 
+#include "node/core/cluster/stranded_nodes.h"
 #include "schema/mqtt/mqtt_rule.h"
 #include "schema/topics/mqtt_topics.h"
 
 namespace sedge::node {
 
 std::string_view Readiness::obstacle(Now now) const {
-    if (!cluster_.is_alone() && (!lifecycle_.knows_topics() || !cluster_.has_majority(now)))
+    if (!cluster_.is_alone() &&
+        (!lifecycle_.knows_topics() || !cluster_.has_majority(now) || is_stranded(cluster_, options_.node_id)))
         return "the node reaches no majority of the voters";
     if (writes_.segment().disk_full() || writes_.is_stalled(now, options_.replica_lag_ms))
         return "the node's disk is full or stalled";

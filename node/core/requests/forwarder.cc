@@ -66,6 +66,9 @@ Result<std::uint64_t> Forwarder::forward(Now now, const ConnectionId& from, cons
     const bool is_long_poll = hop.wait_ms > 0;
     assert(from.is_client());  // a request makes at most one hop
     assert(hop.expects_response || !is_long_poll);
+    if (cluster_.broken_paths().contains(cluster_.membership().self().id, hop.to))
+        return Status{ErrorCode::not_leader, "this node does not reach " + cluster_.name_of(hop.to) +
+                                                 "; try again, or see `sedge cluster health`"};
     // Long polls may take only half of the capacity, so that waiting consumers cannot lock out producers.
     ClientAccounts& accounts = responder_.accounts();
     const Demand demand{"forwarded_fetches", mesh_limits::kMaxForwarded / 2, long_polls_};
@@ -197,7 +200,9 @@ bool Forwarder::on_clock_message(Now now, const PeerEnvelope& envelope) {
 // A node that restarts quickly is never taken for dead, but has forgotten what it was asked.
 void Forwarder::on_member_change(Now now, const Member& member) {
     const std::uint64_t before = std::exchange(start_nonces_[member.id], member.facts.start_nonce);
-    if (!member.is_living() || (before != 0 && before != member.facts.start_nonce)) on_node_down(now, member.id);
+    const bool is_unreachable = !BrokenPaths({member, cluster_.membership().self()}).all().empty();
+    if (!member.is_living() || is_unreachable || (before != 0 && before != member.facts.start_nonce))
+        on_node_down(now, member.id);
     if (!member.is_living()) start_nonces_.erase(member.id);
 }
 

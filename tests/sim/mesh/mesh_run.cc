@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "tests/sim/mesh/broken_paths.h"
 #include "tests/sim/mesh/forced_quorum.h"
 #include "tests/sim/mesh/mesh_world.h"
 #include "tests/sim/mesh/restored_sole.h"
@@ -89,6 +90,7 @@ MeshResult run_mesh(const MeshOptions& options) {
     constexpr std::uint64_t kForcedEvery = 20;
     const bool is_plain = options.scenario == &mixed_scenario() && options.bug == MeshBug::none && options.nodes != 1;
     if (options.scenario->name == "force_quorum" || (is_plain && options.seed % kForcedEvery == kForcedEvery - 1)) return run_forced_quorum(options);
+    if (options.scenario->name == "broken_paths") return run_broken_paths(options);
     if (options.scenario->name == "restored_sole" || (is_plain && options.seed % kForcedEvery == kForcedEvery / 2)) return run_restored_sole(options);
     MeshWorld world(options);
     std::string violation;

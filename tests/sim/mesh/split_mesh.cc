@@ -139,7 +139,7 @@ void SplitMesh::send_to_peer(std::size_t from, std::size_t to, Frames frames) {
     const auto envelope = node::decode_peer_envelope(frames[0]);
     if (!envelope) violated("an envelope does not parse");
     if (envelope->kind != node::PeerKind::join_request) generations_[from] = envelope->generation;
-    if (groups_[from] != groups_[to] || random_.per_mille(loss_per_mille_)) return;
+    if (groups_[from] != groups_[to] || cuts_.contains({from, to}) || random_.per_mille(loss_per_mille_)) return;
     plant_bug(to, *envelope, frames[0]);
     for (int copies = has_faults_ && random_.per_mille(5) ? 2 : 1; copies > 0; --copies) {
         const bool is_late = has_faults_ && random_.per_mille(5);

@@ -30,6 +30,7 @@ class SplitMesh {
     // Gets nullptr if no response has come in time.
     using OnResponse = std::function<void(const Response*)>;
     using OnEffects = std::function<void(std::size_t node, const node::Effects&)>;
+    using Cuts = std::set<std::pair<std::size_t, std::size_t>>;  // from, to
 
     // All but the first `running` nodes are held down.
     SplitMesh(const MeshOptions& options, Random random, std::size_t nodes, const OnEffects& on_effects,
@@ -57,6 +58,7 @@ class SplitMesh {
     // --- Faults ---
     // Nodes reach each other only within a group. All begin in group 0.
     void set_group(std::size_t index, std::size_t group) { groups_[index] = group; }
+    void set_cuts(Cuts cuts) { cuts_ = std::move(cuts); }
     // A node that is held down does not restart.
     void hold_down(std::size_t index, bool is_held);
     void restart(std::size_t index);
@@ -80,6 +82,7 @@ class SplitMesh {
     MeshSettings settings_;
     std::vector<std::unique_ptr<MeshNode>> nodes_;
     std::vector<std::size_t> groups_;
+    Cuts cuts_;
     std::vector<node::Generation> generations_;
     std::set<std::size_t> held_down_;
     bool has_faults_ = false;

@@ -5,6 +5,7 @@
 
 #include "node/core/base/feature_level.h"
 #include "node/core/base/random.h"
+#include "node/core/cluster/stranded_nodes.h"
 #include "node/core/log/epoch_jump.h"
 #include "node/core/replication/moves/move_rules.h"
 #include "node/core/replication/own_replica.h"
@@ -228,7 +229,9 @@ void Election::try_take_over(Now now, const Topic& topic, Partition& partition) 
     }
     if (!is_candidate(now, partition)) return;
     if (!chosen.resigned) {
-        if (!has_restarted && !cluster_.is_gone(now, chosen.leader, chosen.leader_nonce)) return;
+        if (!has_restarted && !cluster_.is_gone(now, chosen.leader, chosen.leader_nonce) &&
+            !must_relieve(cluster_, chosen.leader))
+            return;
         // The leader's lease relies on this node's promise, which an earlier incarnation may have given too.
         const std::uint64_t promised_ms =
             std::max(role.candidacy.promised_until_ms(), lifecycle_.started_ms() + mesh_limits::kPromiseMs);
@@ -247,17 +250,22 @@ void Election::try_take_over(Now now, const Topic& topic, Partition& partition) 
     const Replica self = own_replica(options_, partition);
     // A log that was written without replicas may have a higher epoch than the register.
     const Epoch own = partition.last_epoch;
-    proposer_.propose(now, partition, [this, self, own, now, evidence = role.comparison](const auto& current) {
-        if (!current) return std::optional<PartitionRegister>();
-        const auto is_dead = [&](NodeId node) {
-            return cluster_.is_gone(now, node, node == current->leader ? current->leader_nonce : 0);
-        };
-        // A replica that has not caught up with a leader since its start may be part of a restored or cloned mesh.
-        const bool is_complete = evidence.is_complete_through(current->epoch);
-        const Epoch last = std::max(own, current->epoch);
-        return take_over(*current, self, options_.start_nonce, is_dead, !is_complete,
-                         is_complete ? Epoch{last.value + 1} : epoch_after_start(last));
-    });
+    const auto relieved =
+        !chosen.resigned && must_relieve(cluster_, chosen.leader) ? std::optional(chosen.epoch) : std::nullopt;
+    proposer_.propose(now, partition,
+                      [this, self, own, now, relieved, evidence = role.comparison](const auto& current) {
+                          if (!current) return std::optional<PartitionRegister>();
+                          const auto is_dead = [&](NodeId node) {
+                              if (node == current->leader && current->epoch == relieved) return true;
+                              return cluster_.is_gone(now, node, node == current->leader ? current->leader_nonce : 0);
+                          };
+                          // A replica that has not caught up with a leader since its start may be part of a restored or
+                          // cloned mesh.
+                          const bool is_complete = evidence.is_complete_through(current->epoch);
+                          const Epoch last = std::max(own, current->epoch);
+                          return take_over(*current, self, options_.start_nonce, is_dead, !is_complete,
+                                           is_complete ? Epoch{last.value + 1} : epoch_after_start(last));
+                      });
 }
 
 }  // namespace sedge::node

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "node/core/base/mesh_limits.h"
+#include "node/core/cluster/stranded_nodes.h"
 #include "node/core/log/compacted/batch_rewriter.h"
 #include "node/core/log/compacted/compacted_copies.h"
 #include "node/core/log/lost_batches.h"
@@ -63,7 +64,8 @@ void Follower::report_progress(Now now, Partition& partition) {
     ReplicaRole& role = *partition.role;
     assert(role.is_epoch_durable() && role.follower().is_storing());
     // Returning the round is a promise not to take over, which this node may be doing already.
-    const std::uint64_t round = role.candidacy.is_proposing() ? 0 : role.follower().round();
+    const bool takes_over = role.candidacy.is_proposing() || must_relieve(cluster_, role.chosen()->leader);
+    const std::uint64_t round = takes_over ? 0 : role.follower().round();
     if (round != 0) role.candidacy.promise(now.monotonic_ms);
     outbox_.add_progress(role.chosen()->leader,
                          {partition.id, role.epoch(), partition.log->id, role.follower().durable_end(), partition.end,
