@@ -28,7 +28,10 @@ bool JoinService::on_join_request(Now now, const PeerEnvelope& envelope) {
     fencing_.on_join_request(joiner.id, address);
     const Member* namesake = cluster_.member(joiner.facts.name);
     const bool is_name_taken = namesake != nullptr && holds_name_against(*namesake, joiner);
-    notes_.on_join_request(now.monotonic_ms, joiner, is_name_taken);
+    // After a change of addresses, a node of another mesh may look for its own members here.
+    const bool is_foreign = is_name_taken && cluster_.member(joiner.id) == nullptr && envelope.to != NodeId{} &&
+                            cluster_.member(envelope.to) == nullptr;
+    if (!is_foreign) notes_.on_join_request(now.monotonic_ms, joiner, is_name_taken);
     // A node that is starting only remembers who was alive, and a namesake at the joiner's own address is about to be
     // found dead, as a suspect may be. In these cases the joiner gets no response, and retries.
     if (is_name_taken && (!lifecycle_.may_replicate() || namesake->facts.peer_address == address ||
