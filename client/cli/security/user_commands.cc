@@ -39,7 +39,7 @@ Result<std::string> public_key_in(const std::string& argument) {
 
 // All but the key that --out makes.
 Result<UserSettings> settings_in(const UserArguments& arguments) {
-    if (Status status = check_user_name(arguments.name); !status.ok()) return status;
+    if (Status status = check_user_name(arguments.name); !status.ok() && arguments.name != kEveryUser) return status;
     UserSettings settings{.quota = arguments.quota};
     if (arguments.removes_key) settings.public_key.emplace();
     if (arguments.removes_password) settings.password.emplace();

@@ -13,7 +13,8 @@ constexpr std::string_view kDeleteGroups =
 constexpr std::string_view kEndTransactions =
     "end or abort transactions (sedge transaction list, sedge transaction abort)";
 constexpr std::string_view kEndMqttSessions =
-    "raise --mqtt-max-sessions, or lower --mqtt-max-session-expiry so that absent clients expire sooner";
+    "raise --mqtt-max-sessions, or lower --mqtt-max-session-expiry so that absent clients expire sooner, or use `sedge "
+    "mqtt client delete`";
 
 constexpr std::array kLimitRows{
     LimitRow{LimitId::nodes, "nodes", kOfMesh, "nodes", "remove the nodes that are gone (sedge node remove)"},
@@ -77,7 +78,7 @@ constexpr std::array kLimitRows{
     LimitRow{LimitId::mqtt_sessions, "mqtt_sessions", kOfMesh, "MQTT sessions", kEndMqttSessions},
     LimitRow{LimitId::mqtt_session_bytes, "mqtt_session_bytes", kOfMesh, "bytes for MQTT sessions", kEndMqttSessions},
     LimitRow{LimitId::mqtt_retained, "mqtt_retained", kOfMesh, "bytes for retained MQTT messages",
-             "clear retained messages by publishing empty ones, or raise --mqtt-max-retained"},
+             "clear retained messages (sedge mqtt retained clear), or raise --mqtt-max-retained"},
     LimitRow{LimitId::mqtt_shares, "mqtt_shares", kOfMesh, "shared MQTT subscriptions",
              "unsubscribe from unused shares, or let their sessions expire"},
     LimitRow{LimitId::mqtt_departed, "mqtt_departed", kOfMesh, "departed MQTT clients in its list",

@@ -146,10 +146,10 @@ void LimitWatch::add_problems(Now now, std::vector<HealthProblem>& all) const {
         std::string_view name = users_.name_with_hash(user);
         if (name.empty()) name = users_.name_of({Principal::Kind::user, user});
         if (name.empty()) continue;
-        all.push_back({HealthKind("user_over_share"), std::string(row.name),
-                       "user '" + std::string(name) +
-                           "' holds more than its share of this limit, and gets no more. Users that hold little still "
-                           "get a reserve"});
+        all.push_back(
+            {HealthKind("user_over_share"), std::string(row.name),
+             "user '" + std::string(name) +
+                 "' holds more than its share of this limit; what its permissions let it change may count as its own"});
     }
 }
 

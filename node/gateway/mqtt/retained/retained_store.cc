@@ -62,7 +62,7 @@ bool RetainedStore::has_room_for(const RecordView& record) const {
         return true;
     const std::uint64_t user = context_.options.is_secured ? user_of(name_of(record)) : FairShares::kNoUser;
     const Demand demand{"mqtt_retained", context_.options.max_retained_bytes, bytes_, batch_bytes_of(record)};
-    return context_.counters.users.admits(demand, user, [&] { return held_bytes_.of(user); });
+    return context_.counters.users.admits(demand, user, held_bytes_);
 }
 
 std::uint64_t RetainedStore::user_of(std::string_view name) const {

@@ -35,12 +35,11 @@ bool SharePlanner::may_have_members(std::string_view share) const {
 std::size_t SharePlanner::size() const { return std::max(shares_.size(), directory_.size()); }
 
 bool SharePlanner::has_capacity_for(std::string_view share, std::uint64_t user) const {
-    const auto held = [&] {
-        const auto is_foreign = [user](const auto& each) { return each.second.user != user; };
-        return size() - static_cast<std::size_t>(std::ranges::count_if(shares_, is_foreign));
-    };
-    return shares_.contains(share) || directory_.contains(share) ||
-           context_.counters.users.admits({"mqtt_shares", kMaxShares, size()}, user, held);
+    if (size() < kMaxShares || shares_.contains(share) || directory_.contains(share)) return true;
+    Holdings holdings;
+    for (const auto& [name, each] : shares_) holdings.add(each.user, 1);
+    holdings.add(user, size() - shares_.size());
+    return context_.counters.users.admits({"mqtt_shares", kMaxShares, size()}, user, holdings);
 }
 
 void SharePlanner::poll() {

@@ -15,19 +15,14 @@ SessionTable::SessionTable(EngineContext& context, MeshView& mesh)
       routes_(mesh.routes()) {}
 
 bool SessionTable::admits(std::string_view user, std::size_t unwritten) const {
-    const auto held = [&] {
-        const auto own = users_.find(user);
-        return unwritten + (own == users_.end() ? 0 : own->second);
-    };
     const Demand demand{"mqtt_sessions", context_.options.max_sessions, client_sessions_ + unwritten};
-    return context_.counters.users.admits(demand, FairShares::user_named(user), held) && has_capacity_for(user);
+    return context_.counters.users.admits(demand, FairShares::user_named(user), counts_) && has_capacity_for(user);
 }
 
 bool SessionTable::has_capacity_for(std::string_view user) const {
     if (has_capacity()) return true;
     const std::uint64_t holder = FairShares::user_named(user);
-    return context_.counters.users.admits({"mqtt_session_bytes", max_bytes(), size_bytes()}, holder,
-                                          [&] { return bytes_.of(holder); });
+    return context_.counters.users.admits({"mqtt_session_bytes", max_bytes(), size_bytes()}, holder, bytes_);
 }
 
 std::uint64_t SessionTable::max_bytes() const {
@@ -117,7 +112,9 @@ void SessionTable::count(std::string_view id, bool is_added) {
     if (entry == users_.end()) entry = users_.emplace(user, 0).first;
     std::uint64_t bytes = 0;
     for (const SessionRow& row : list) bytes += id.size() + row.value.size() + row.delta.size();
-    is_added ? bytes_.add(FairShares::user_named(user), bytes) : bytes_.remove(FairShares::user_named(user), bytes);
+    const std::uint64_t holder = FairShares::user_named(user);
+    is_added ? bytes_.add(holder, bytes) : bytes_.remove(holder, bytes);
+    is_added ? counts_.add(holder, 1) : counts_.remove(holder, 1);
     is_added ? ++client_sessions_ : --client_sessions_;
     if ((is_added ? ++entry->second : --entry->second) == 0) users_.erase(entry);
 }

@@ -93,7 +93,7 @@ class SessionTable {
     std::uint64_t takeover_position_ = 0;
     std::map<std::string, Absence, std::less<>> absences_;
     Users users_;
-    Holdings bytes_;
+    Holdings counts_, bytes_;
     DepartedClients departed_;
     std::set<std::string_view> sharing_;  // keys of sessions()
     std::size_t client_sessions_ = 0;
