@@ -59,7 +59,10 @@ std::vector<StoredClient> ClientPage::clients() const {
         const std::optional<VisitEvent>& event = visit.arrival ? visit.arrival : visit.departure;
         if (!client && event) client = StoredClient{id, event->node, {{event->user}}};
         if (!client) continue;
-        client->visit = visit;
+        // Another user may have had the id.
+        const std::string& user = client->session.terms.user;
+        if (visit.arrival && visit.arrival->user == user) client->visit.arrival = visit.arrival;
+        if (visit.departure && visit.departure->user == user) client->visit.departure = visit.departure;
         add_new_topics(*client, seams_);
         found.push_back(std::move(*client));
     }

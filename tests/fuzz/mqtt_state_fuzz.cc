@@ -29,6 +29,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     mqtt::StoredSession base;
     base.terms.is_connected = true;
     base.delivery.subscriptions["a/#"] = {};
+    if (const auto event = mqtt::decode_visit_event(bytes))
+        fuzz_require(mqtt::decode_visit_event(mqtt::encode_visit_event(*event)) == event, "a visit survives");
     for (const bool is_delta : {false, true}) {
         mqtt::SessionRows rows;
         rows.apply({"c/x", {1, 1}}, mqtt::encode_session("n", 1, {}, &base));

@@ -50,7 +50,7 @@ void add_mqtt_commands(CLI::App& app, Context& context) {
 
     auto* client = add(*noun, "client", "See and manage the sessions of devices", "sedge mqtt client list");
     client->require_subcommand(1);
-    run(add(*client, "list", "List the connected and the absent devices", "sedge mqtt client list --json",
+    run(add(*client, "list", "List the connected, the absent and the departed devices", "sedge mqtt client list --json",
             "A client without an id of its own, a will and a lasting session is not listed."),
         context, arguments, mqtt_client_list);
     const auto add_verb = [&](const std::string& verb, const char* what, auto work) {

@@ -28,6 +28,7 @@ bool has_spare_topic(std::uint64_t seed) { return seed % 17 < 4; }
 mq::MqttOptions options_of_seed(std::uint64_t seed) {
     mq::MqttOptions options;
     options.partitions = static_cast<std::uint32_t>(1 + seed % 3);
+    options.notes_visits = seed % 4 == 0;
     if (seed % 2 == 0) options.rules = {{"t/+/2", "exact"}, {"w/#", "status"}};
     // Its readers, if it has any, create it again.
     if (has_spare_topic(seed)) options.rules.push_back({seed % 17 < 2 ? "t/none/#" : "unread/#", "spare"});
