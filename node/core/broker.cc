@@ -46,6 +46,7 @@ void Broker::start(Now now, JournalRoom room) {
 void Broker::begin_shutdown(Now now) {
     Parts& p = *parts_;
     p.store_lingering(now);
+    p.sites.begin_shutdown(now);
     p.lifecycle.begin_shutdown();
     p.replicas.begin_shutdown(now);
     p.clock.mark_while_idle(now);

@@ -212,7 +212,7 @@ struct Broker::Parts {
     KeyDigests digests{options, responder, authorizer, own_requests};
     Invitations invitations{context, responder, writes,       cluster,
                             voters,  users,     user_service, {mqtt_rules, links.directory(), own_requests}};
-    Sites sites{context, responder, writes, cluster, voters, users, forwarder, events};
+    Sites sites{context, responder, writes, cluster, voters, users, forwarder, own_requests, events};
 
     // --- Plain ZeroMQ sockets ---
     ZmqEntries plain_sockets{context, responder, writes, cluster, voters, voter_lookups, forwarder};

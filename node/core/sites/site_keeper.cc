@@ -11,9 +11,7 @@ namespace {
 constexpr std::uint64_t kSiteTickMs = 1'000, kAskAboutSitesMs = 2'000;
 // A later tick shows that the node was paused.
 constexpr std::uint64_t kLateSiteTickMs = 5'000;
-// After an outage of the hub or one of its nodes, a link needs so long to give up its attempt and dial again.
-constexpr std::uint64_t kSitesRedialMs = 25'000;
-constexpr std::uint64_t kStoreSiteStatesMs = 5'000, kStoreAllSitesMs = 900'000;
+constexpr std::uint64_t kStoreSiteStatesMs = 5'000, kStoreSiteReportsMs = 60'000, kStoreAllSitesMs = 900'000;
 
 }  // namespace
 
@@ -26,7 +24,7 @@ void SiteKeeper::load(Now now) {
         if (const auto decoded = decode_site_shard(*value)) table_.apply(shard, *decoded);
         unconfirmed_.emplace(shard, std::move(stored));
     }
-    if (table_.size() != 0) listens_from_ms_ = now.monotonic_ms + kSitesRedialMs;
+    table_.allow_redial();
     next_all_ms_ = now.monotonic_ms + kStoreAllSitesMs;
 }
 
@@ -47,19 +45,20 @@ void SiteKeeper::on_tick(Now now) {
     std::erase_if(peers_, [this](const auto& each) { return !cluster_.is_alive(each.first); });
     if (!lifecycle_.may_replicate() || cluster_.feature_level() < kFeatureLevel4) return;
     for (const NodeId each : living) ask(now, *cluster_.member(each));
-    if (cluster_.has_majority(now) && !writes_.is_nearly_full())
-        store(now, living.empty() || cluster_.membership().self().id < living.front());
+    store_when_due(now, living.empty() || cluster_.membership().self().id < living.front());
 }
 
 // Nodes of an older release do not tell whom they hear.
 void SiteKeeper::listen(Now now, std::size_t living_peers) {
     const std::uint64_t passed_ms = ticked_ms_ == 0 ? 0 : now.monotonic_ms - ticked_ms_;
-    if (passed_ms > kLateSiteTickMs || living_peers < living_peers_ || !cluster_.has_majority(now) ||
-        (living_peers != 0 && cluster_.feature_level() < kFeatureLevel4))
-        listens_from_ms_ = now.monotonic_ms + kSitesRedialMs;
+    const bool was_deaf = passed_ms > kLateSiteTickMs || !cluster_.has_majority(now) ||
+                          (living_peers != 0 && cluster_.feature_level() < kFeatureLevel4);
+    table_.follow_clock(now);
+    if (was_deaf || living_peers < living_peers_) table_.allow_redial();
+    if (was_deaf) peers_.clear();  // they tell of all sites again
+    if (!was_deaf) table_.listen(passed_ms);
     ticked_ms_ = now.monotonic_ms;
     living_peers_ = living_peers;
-    if (now.monotonic_ms >= listens_from_ms_) table_.listen(passed_ms);
 }
 
 void SiteKeeper::ask(Now now, const Member& peer) {
@@ -85,14 +84,25 @@ void SiteKeeper::on_query_response(std::uint64_t query, NodeId node, ByteView re
 }
 
 // Each node stores the sites that it has found. One node stores the rest, so that their views do not take turns.
-void SiteKeeper::store(Now now, bool is_first_node) {
-    using Unstored = SiteTable::Unstored;
-    Unstored wanted = Unstored::sites;
-    if (is_first_node && now.monotonic_ms >= next_states_ms_)
-        wanted = now.monotonic_ms >= next_all_ms_ ? Unstored::all : Unstored::states;
-    if (wanted == Unstored::all) next_all_ms_ = now.monotonic_ms + kStoreAllSitesMs;
-    for (const std::size_t shard : table_.shards_with(wanted)) {
-        if (wanted != Unstored::sites) next_states_ms_ = now.monotonic_ms + kStoreSiteStatesMs;
+void SiteKeeper::store_when_due(Now now, bool is_first_node) {
+    using enum SiteTable::Unstored;
+    const std::uint64_t now_ms = now.monotonic_ms;
+    const auto wanted = !is_first_node || now_ms < next_states_ms_ ? sites
+                        : now_ms >= next_all_ms_                   ? all
+                        : now_ms >= next_reports_ms_               ? reports
+                                                                   : states;
+    if (!store(now, wanted)) return;
+    if (wanted >= states) next_states_ms_ = now_ms + kStoreSiteStatesMs;
+    if (wanted >= reports) next_reports_ms_ = now_ms + kStoreSiteReportsMs;
+    if (wanted == all) next_all_ms_ = now_ms + kStoreAllSitesMs;
+}
+
+bool SiteKeeper::store(Now now, SiteTable::Unstored unstored) {
+    const std::set<std::size_t> shards = table_.shards_with(unstored);
+    if (shards.empty() || cluster_.feature_level() < kFeatureLevel4 || !cluster_.has_majority(now) ||
+        writes_.is_nearly_full())
+        return false;
+    for (const std::size_t shard : shards) {
         if (!storing_.insert(shard).second) continue;
         const auto change = [this, shard](const RegisterValue& current) -> std::optional<RegisterValue> {
             std::optional<SiteShard> value = decode_site_shard(current);
@@ -103,6 +113,7 @@ void SiteKeeper::store(Now now, bool is_first_node) {
         cluster_.change_register(now, site_shard_key(shard), change,
                                  [this, shard](Now, const RegisterValue&) { storing_.erase(shard); });
     }
+    return true;
 }
 
 }  // namespace sedge::node

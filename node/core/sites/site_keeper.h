@@ -23,6 +23,8 @@ class SiteKeeper final : private QueryListener {
     // At the start, and after a forced quorum.
     void load(Now now);
     void on_register(std::size_t shard, ByteView value);
+    // False if there was nothing to store, or the node cannot.
+    bool store(Now now, SiteTable::Unstored unstored);
     void on_tick(Now now);
     std::uint64_t next_tick_ms() const { return table_.size() == 0 && unconfirmed_.empty() ? UINT64_MAX : due_ms_; }
 
@@ -35,7 +37,7 @@ class SiteKeeper final : private QueryListener {
     void listen(Now now, std::size_t living_peers);
     void ask(Now now, const Member& peer);
     void on_query_response(std::uint64_t query, NodeId node, ByteView response) override;
-    void store(Now now, bool is_first_node);
+    void store_when_due(Now now, bool is_first_node);
 
     const Lifecycle& lifecycle_;
     Cluster& cluster_;
@@ -46,7 +48,7 @@ class SiteKeeper final : private QueryListener {
     std::map<NodeId, Peer> peers_;
     std::set<std::size_t> storing_;
     std::size_t living_peers_ = 0;
-    std::uint64_t due_ms_ = 0, ticked_ms_ = 0, listens_from_ms_ = 0, next_states_ms_ = 0, next_all_ms_ = 0;
+    std::uint64_t due_ms_ = 0, ticked_ms_ = 0, next_states_ms_ = 0, next_reports_ms_ = 0, next_all_ms_ = 0;
 };
 
 }  // namespace sedge::node

@@ -15,6 +15,23 @@ constexpr std::uint64_t kMsPerReport = 250, kReportBurstMs = 2 * 64 * kMsPerRepo
 // Clocks run at different rates, so a hearing that returns through another node may seem a little later.
 constexpr std::int64_t kSameHearingMs = 50;
 
+// A link needs so long to give up an attempt and dial again.
+constexpr std::uint64_t kSitesRedialMs = 25'000;
+constexpr std::int64_t kClockStepMs = 1'000;
+
+// It has missed a call.
+bool is_late_site(const SiteInfo& site) {
+    constexpr std::uint64_t kUnknownIntervalMs = 30'000, kSlackMs = 10'000;
+    return site.silent_ms > (site.report.interval_ms != 0 ? site.report.interval_ms : kUnknownIntervalMs) + kSlackMs;
+}
+
+// 0 stays, since it means that the time is not known.
+void shift_time(std::uint64_t& time_ms, std::int64_t by_ms) {
+    if (time_ms != 0)
+        time_ms = static_cast<std::uint64_t>(
+            std::max<std::int64_t>(static_cast<std::int64_t>(time_ms + static_cast<std::uint64_t>(by_ms)), 1));
+}
+
 std::uint64_t usual_silence_ms(const SiteInfo& site) {
     return std::max(3 * site.report.interval_ms, kLeastUsualSilenceMs);
 }
@@ -55,7 +72,9 @@ bool SiteTable::add(const std::string& name, std::string_view mesh_id) {
 bool SiteTable::hear(Now now, std::string_view name) {
     const auto found = rows_.find(name);
     if (found == rows_.end()) return false;
+    follow_clock(now);
     Row& row = found->second;
+    row.redial_ms.reset();
     row.heard_at_ms = static_cast<std::int64_t>(now.monotonic_ms);
     row.info.heard_ms = std::max<std::uint64_t>(now.wall_ms, 1);
     row.info.silent_ms = 0;
@@ -73,7 +92,27 @@ bool SiteTable::take_report(Now now, const std::string& name, SiteReport report)
 }
 
 void SiteTable::listen(std::uint64_t passed_ms) {
-    for (auto& [name, row] : rows_) row.info.silent_ms += passed_ms;
+    for (auto& [name, row] : rows_) {
+        const std::uint64_t excused_ms = std::min(row.redial_ms.value_or(0), passed_ms);
+        if (row.redial_ms) *row.redial_ms -= excused_ms;
+        row.info.silent_ms += passed_ms - excused_ms;
+    }
+}
+
+void SiteTable::allow_redial() {
+    for (auto& [name, row] : rows_) {
+        if (!row.redial_ms && !is_late_site(row.info)) row.redial_ms = kSitesRedialMs;
+    }
+}
+
+void SiteTable::follow_clock(Now now) {
+    const auto step_ms = static_cast<std::int64_t>(now.wall_ms - now.monotonic_ms - wall_offset_ms_);
+    if (step_ms > -kClockStepMs && step_ms < kClockStepMs) return;
+    wall_offset_ms_ = now.wall_ms - now.monotonic_ms;
+    for (auto& [name, row] : rows_) {
+        if (row.heard_at_ms) shift_time(row.info.heard_ms, step_ms);
+        if (row.reported_at_ms) shift_time(row.info.report.complete_until_ms, step_ms);
+    }
 }
 
 // --- Between the hub's nodes ---
@@ -100,8 +139,12 @@ bool SiteTable::merge(std::uint64_t asked_ms, const SiteInfo& theirs) {
         row.info.heard_ms = theirs.heard_ms;
         row.info.silent_ms = theirs.silent_ms;
         row.version = ++version_;
-    } else if (!row.heard_at_ms) {
-        row.info.silent_ms = std::max(row.info.silent_ms, theirs.silent_ms);
+        row.redial_ms.reset();
+    } else if (heard_at_ms || !row.heard_at_ms) {
+        // The other node may have listened while this one did not.
+        const auto earlier_ms = static_cast<std::uint64_t>(
+            std::max<std::int64_t>(row.heard_at_ms.value_or(0) - heard_at_ms.value_or(0), 0));
+        row.info.silent_ms = std::max(row.info.silent_ms, theirs.silent_ms - std::min(theirs.silent_ms, earlier_ms));
     }
     if (reported_at_ms > row.reported_at_ms) {
         if (theirs.report != row.info.report) row.version = ++version_;
@@ -140,21 +183,28 @@ void SiteTable::apply(std::size_t shard, const SiteShard& value) {
 // A usual silence is stored as none, since the request that ends it causes no write.
 SiteInfo SiteTable::stored_form(SiteInfo site) {
     site.is_silent = is_silent(site);
-    if (!site.is_silent && site.silent_ms <= usual_silence_ms(site)) site.silent_ms = 0;
+    if (!site.is_silent && !is_late_site(site)) site.silent_ms = 0;
     site.within_ms = 0;
     return site;
+}
+
+// A silence is stored again whenever it has doubled, so that restarts do not put off its alarm.
+bool SiteTable::is_unstored(const Row& row, Unstored unstored) {
+    if (!row.stored || unstored == Unstored::sites) return !row.stored;
+    const SiteInfo &site = row.info, &stored = *row.stored;
+    const bool is_late = is_silent(site) || is_late_site(site);
+    if (stored.is_silent != is_silent(site) ||
+        (is_late ? site.silent_ms / 2 >= stored.silent_ms : stored.silent_ms != 0))
+        return true;
+    if (unstored == Unstored::all) return stored != stored_form(site);
+    return unstored == Unstored::reports &&
+           (stored.report.is_behind != site.report.is_behind || stored.report.problems != site.report.problems);
 }
 
 std::set<std::size_t> SiteTable::shards_with(Unstored unstored) const {
     std::set<std::size_t> shards;
     for (const auto& [name, row] : rows_) {
-        const SiteInfo& site = row.info;
-        const bool is_overdue = is_silent(site) || site.silent_ms > usual_silence_ms(site);
-        const bool has_new_state =
-            row.stored && (row.stored->is_silent != is_silent(site) || (row.stored->silent_ms != 0) != is_overdue);
-        if (!row.stored || (unstored >= Unstored::states && has_new_state) ||
-            (unstored == Unstored::all && row.stored != stored_form(site)))
-            shards.insert(row.shard);
+        if (is_unstored(row, unstored)) shards.insert(row.shard);
     }
     return shards;
 }
@@ -201,9 +251,14 @@ std::vector<SiteInfo> SiteTable::list(Now now) const {
     sites.reserve(rows_.size());
     for (const auto& [name, row] : rows_) {
         SiteInfo& site = sites.emplace_back(row.info);
-        if (const auto age_ms = age_at(now, row.heard_at_ms)) {
-            site.heard_ms = *age_ms < now.wall_ms ? now.wall_ms - *age_ms : 1;
-            site.silent_ms = std::min(site.silent_ms, *age_ms);
+        const std::uint64_t age_ms = age_at(now, row.heard_at_ms).value_or(site.silent_ms);
+        site.silent_ms = std::min(site.silent_ms, age_ms);
+        // The clock was ahead before a restart, or another node's is.
+        if (const auto excess_ms = static_cast<std::int64_t>(site.heard_ms + age_ms - now.wall_ms);
+            excess_ms > 2 * kClockStepMs) {
+            shift_time(site.heard_ms, -excess_ms);
+            shift_time(site.report.complete_until_ms, -excess_ms);
+            if (!row.heard_at_ms) site.report.complete_until_ms = 0;
         }
         site.is_silent = is_silent(site);
         site.report.complete_until_ms = site.is_shared ? 0 : std::min(site.report.complete_until_ms, site.heard_ms);

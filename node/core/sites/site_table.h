@@ -23,8 +23,9 @@ namespace sedge::node {
 class SiteTable {
   public:
     enum class Unstored : std::uint8_t {
-        sites,   // that no register has yet
-        states,  // and those that have fallen silent or returned
+        sites,    // that no register has yet
+        states,   // and those that have fallen silent or returned
+        reports,  // and those whose backlog or problems have come or gone
         all,
     };
 
@@ -36,6 +37,10 @@ class SiteTable {
     // Requires the site. False if it reports too often.
     bool take_report(Now now, const std::string& name, SiteReport report);
     void listen(std::uint64_t passed_ms);
+    // After an outage, the sites that were heard since the last one get time to dial again.
+    void allow_redial();
+    // Moves the times that this process has noted along with a step of the wall clock.
+    void follow_clock(Now now);
 
     // --- Between the hub's nodes ---
     std::uint64_t version() const { return version_; }
@@ -67,15 +72,18 @@ class SiteTable {
         std::optional<SiteInfo> stored{};
         std::uint64_t version = 0;
         std::uint64_t paced_until_ms = 0;
+        std::optional<std::uint64_t> redial_ms{};  // what is left of that time
     };
 
     std::uint64_t within_ms(std::string_view name) const;
     static bool is_silent(const SiteInfo& site);
+    static bool is_unstored(const Row& row, Unstored unstored);
     static SiteInfo stored_form(SiteInfo site);
 
     std::map<std::string, Row, std::less<>> rows_;
     Times names_, patterns_;  // the expectations without and with '*'
     std::uint64_t version_ = 0;
+    std::uint64_t wall_offset_ms_ = 0;  // from the monotonic clock; it wraps around
 };
 
 }  // namespace sedge::node

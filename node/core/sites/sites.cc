@@ -12,7 +12,6 @@ namespace {
 
 // A site takes a tenth of this in its register, so all sites take less than half of the registers' space.
 constexpr std::uint64_t kSegmentBytesPerSite = 4'096;
-constexpr std::size_t kConnectionsPerSite = 8;
 constexpr std::uint64_t kKeepAliveOfRelease3Ms = 30'000;
 // The hub's nodes tell each other of a request a little later.
 constexpr std::uint64_t kExpectationMarginMs = 3'000;
@@ -24,8 +23,11 @@ bool is_id_of_mesh(std::string_view source) {
 }
 
 std::string silence_text(const SiteInfo& site) {
-    const std::string text = site.heard_ms == 0 ? "the hub has never heard the site"
-                                                : "the hub has not heard the site for " + duration_text(site.silent_ms);
+    const std::string text = site.heard_ms == 0
+                                 ? "the hub has never heard the site"
+                                 : "the hub has not heard the site for " +
+                                       (site.silent_ms < 120'000 ? std::to_string(site.silent_ms / 1'000) + " s"
+                                                                 : duration_text(site.silent_ms));
     return text + (site.within_ms == 0 ? "" : ", and expects it within " + format_duration_ms(site.within_ms)) +
            ": check its power, its line and its link. If it is gone for good: sedge site forget " + site.name;
 }
@@ -33,7 +35,8 @@ std::string silence_text(const SiteInfo& site) {
 }  // namespace
 
 Sites::Sites(const CoreContext& context, Responder& responder, WriteQueue& writes, Cluster& cluster,
-             const VoterManager& voters, const UserDirectory& users, Forwarder& forwarder, LimitListener& limits)
+             const VoterManager& voters, const UserDirectory& users, Forwarder& forwarder, OwnRequests& requests,
+             LimitListener& limits)
     : options_(context.options),
       lifecycle_(context.lifecycle),
       responder_(responder),
@@ -42,29 +45,36 @@ Sites::Sites(const CoreContext& context, Responder& responder, WriteQueue& write
       users_(users),
       limits_(limits),
       keeper_(context.lifecycle, cluster, writes, forwarder, table_),
-      editor_(responder, cluster, voters, {}, "sites") {}
+      editor_(responder, cluster, voters, {}, "sites"),
+      connections_(requests, [this](Now now, const ConnectionId& from, std::string_view mesh_id) {
+          if (is_id_of_mesh(mesh_id)) (void)introduce(now, from, mesh_id);
+      }) {}
 
 void Sites::on_tick(Now now) {
     now_ = now;
     keeper_.on_tick(now);
     editor_.on_tick(now);
+    connections_.on_tick(now);
 }
 
 // --- From the sites ---
 
-// A link of release 0.2 or 0.3 sends no report, but names its mesh when it asks for its cursors.
+// A link of release 0.2 or 0.3 sends no report, but asks for its cursors or their history.
 void Sites::hear(Now now, const ConnectionId& from, const RequestBody& request) {
     now_ = now;
+    if (from.stamp.is_own_link) return;
     if (from.principal.kind == Principal::Kind::user) {
         const std::string_view user = users_.name_of(from.principal);
         if (table_.hear(now, user)) return;
-        if (table_.expects_exactly(user)) (void)introduce(now, from, {});
-    } else if (const auto known = by_connection_.find(from); known != by_connection_.end()) {
-        if (table_.hear(now, known->second)) return;
+        if (table_.expects_exactly(user) || std::holds_alternative<OriginHistoryRequest>(request))
+            (void)introduce(now, from, {});
+    } else if (const std::string_view site = connections_.site_of(from); site.empty()) {
+        connections_.on_request(now, from, request);
+    } else if (table_.hear(now, site)) {
+        return;
     }
     const auto* cursors = std::get_if<OriginCursorsRequest>(&request);
-    if (cursors != nullptr && !from.stamp.is_own_link && is_id_of_mesh(cursors->mesh_id))
-        (void)introduce(now, from, cursors->mesh_id);
+    if (cursors != nullptr && is_id_of_mesh(cursors->mesh_id)) (void)introduce(now, from, cursors->mesh_id);
 }
 
 Result<std::string> Sites::introduce(Now now, const ConnectionId& from, std::string_view mesh_id) {
@@ -83,10 +93,7 @@ Result<std::string> Sites::introduce(Now now, const ConnectionId& from, std::str
         }
         table_.hear(now, name);
     }
-    if (is_user || !by_connection_.insert_or_assign(from, name).second) return name;
-    std::deque<ConnectionId>& own = connections_[name];
-    own.push_back(from);
-    for (; own.size() > kConnectionsPerSite; own.pop_front()) by_connection_.erase(own.front());
+    if (!is_user) connections_.add(from, name);
     return name;
 }
 
@@ -171,8 +178,7 @@ void Sites::on_request(Now now, const ConnectionId& from, std::uint64_t correlat
     };
     edit(now, from, correlation_id, name, change, [this, name](Now, SitesResponse& response) {
         response.changed = table_.erase(name) || response.changed;
-        for (const ConnectionId& each : connections_[name]) by_connection_.erase(each);
-        connections_.erase(name);
+        connections_.forget(name);
     });
 }
 

@@ -3,9 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <functional>
-#include <map>
 #include <string>
 #include <vector>
 
@@ -13,6 +11,7 @@
 #include "node/core/base/limit_listener.h"
 #include "node/core/base/metric.h"
 #include "node/core/cluster/register_editor.h"
+#include "node/core/sites/site_connections.h"
 #include "node/core/sites/site_keeper.h"
 
 namespace sedge::node {
@@ -20,18 +19,24 @@ namespace sedge::node {
 class Sites final : public Part, public ProblemSource {
   public:
     Sites(const CoreContext& context, Responder& responder, WriteQueue& writes, Cluster& cluster,
-          const VoterManager& voters, const UserDirectory& users, Forwarder& forwarder, LimitListener& limits);
+          const VoterManager& voters, const UserDirectory& users, Forwarder& forwarder, OwnRequests& requests,
+          LimitListener& limits);
 
     void on_start(const Startup& startup) override { load(startup.now); }
     // Again after a forced quorum.
     void load(Now now) { keeper_.load(now); }
     void on_register(std::size_t shard, ByteView value) { keeper_.on_register(shard, value); }
+    void begin_shutdown(Now now) { keeper_.store(now, SiteTable::Unstored::all); }
     void on_tick(Now now) override;
-    std::uint64_t next_tick_ms() const override { return std::min(keeper_.next_tick_ms(), editor_.next_tick_ms()); }
+    std::uint64_t next_tick_ms() const override {
+        return std::min({keeper_.next_tick_ms(), editor_.next_tick_ms(), connections_.next_tick_ms()});
+    }
 
     // For every request, whether or not it is permitted.
     void on_any_request(Now now, const ConnectionId& from, const RequestBody& request) {
-        if (from.is_client() && (!table_.empty() || std::holds_alternative<OriginCursorsRequest>(request)))
+        if (from.is_client() &&
+            (!table_.empty() || connections_.has_unnamed() || std::holds_alternative<OriginCursorsRequest>(request) ||
+             std::holds_alternative<OriginHistoryRequest>(request)))
             hear(now, from, request);
     }
     void on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id, const ReportSiteRequest& request);
@@ -61,9 +66,7 @@ class Sites final : public Part, public ProblemSource {
     SiteTable table_;
     SiteKeeper keeper_;
     RegisterEditor editor_;
-    // The sites without a user, by their connections. A connection is forgotten if its site has opened several since.
-    std::map<ConnectionId, std::string> by_connection_;
-    std::map<std::string, std::deque<ConnectionId>> connections_;
+    SiteConnections connections_;
     Now now_{};  // of the last event
 };
 
