@@ -193,8 +193,10 @@ SiteReporter::Group Link::site_reporters(const All& all) const {
     for (const auto& other : all) {
         const LinkDefinition& link = other->definition_;
         const std::string& far_id = other->far_.mesh_id.empty() ? link.memory.far_id : other->far_.mesh_id;
-        if (link.public_key == definition_.public_key &&
-            (far_id.empty() ? link.remotes == definition_.remotes : far_id == far_.mesh_id))
+        const bool is_same_user = link.public_key == definition_.public_key ||
+                                  (!link.remote.user.empty() && link.remote.user == definition_.remote.user);
+        // A link that has never connected may lead there too.
+        if (!other->system_ && is_same_user && (far_id.empty() || far_id == far_.mesh_id))
             group.push_back(&other->reporter_);
     }
     return group;

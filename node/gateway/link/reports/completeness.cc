@@ -49,7 +49,11 @@ void Completeness::list_topics(const std::string& after) {
 void Completeness::ask_end(std::size_t topic, std::uint32_t partition) {
     Mark& mark = marks_.back();
     mark.is_whole = topic == mark.topics.size();
-    if (mark.is_whole) return;
+    if (mark.is_whole) {
+        // Without new records, even a paused link has sent all.
+        if (has_reached_first_ && mark.topics == marks_.front().topics) marks_.erase(marks_.begin(), marks_.end() - 1);
+        return;
+    }
     if (partition == mark.topics[topic].ends.size()) return ask_end(topic + 1, 0);
     const ListOffsetsRequest request{
         .topic = mark.topics[topic].name, .partition = PartitionIndex{partition}, .isolation = Isolation::uncommitted};

@@ -35,6 +35,7 @@ class Completeness {
         std::string name;
         TopicId id;
         std::vector<Offset> ends;
+        bool operator==(const TopicEnds&) const = default;
     };
     struct Mark {
         std::uint64_t at_ms = 0;

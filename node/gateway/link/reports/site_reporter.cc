@@ -31,7 +31,7 @@ bool SiteReporter::poll(Moment& moment) {
         measure(moment.now_ms());
         moment.wake_at(measure_ms_);
     }
-    return is_connected_ && !call_.is_pending() && moment.has_reached(look_ms_);
+    return !call_.is_pending() && moment.has_reached(look_ms_);
 }
 
 void SiteReporter::measure(std::uint64_t now_ms) {
@@ -51,6 +51,8 @@ void SiteReporter::ask_health() {
         std::vector<std::string>& kinds = own_.problems;
         kinds.clear();
         for (const HealthProblem& each : health->problems) {
+            // Health may not know yet that this link is back.
+            if (each.kind == "link_stalled" && each.subject == link_.name && !is_stalled_) continue;
             if (!health->healthy && kinds.size() < limits::kMaxReportedProblems &&
                 std::ranges::count(kinds, each.kind) == 0)
                 kinds.push_back(each.kind);
@@ -66,8 +68,6 @@ bool SiteReporter::is_behind(std::uint64_t now_ms) const {
 // since its response tells the far mesh's clock.
 void SiteReporter::report(Moment& moment, const LinkStatus& status, const Group& group) {
     const std::uint64_t now_ms = moment.now_ms();
-    if (!connected_ms_) connected_ms_ = now_ms;
-    completeness_.compare(status);
     own_.lag_records = own_.lag_bytes = own_.gap_records = 0;
     for (const LinkTopicStatus& topic : status.topics) {
         if (topic.is_pull) continue;
@@ -76,6 +76,11 @@ void SiteReporter::report(Moment& moment, const LinkStatus& status, const Group&
         own_.gap_records += topic.gaps.records;
     }
     is_resting_ = status.next_round_in_ms && !status.stall;
+    is_stalled_ = status.stall.has_value();
+    look_ms_ = kNeverMs;
+    if (!is_connected_) return;
+    if (!connected_ms_) connected_ms_ = now_ms;
+    completeness_.compare(status);
     const bool has_marks_ahead = completeness_.waiting_since_ms().has_value();
     const bool is_new = status.state == LinkState::connecting && now_ms < *connected_ms_ + kBehindAfterMs;
     const bool is_round_over = is_resting_ && status.next_round_in_ms > kMarkBeforeRoundMs;
@@ -101,7 +106,7 @@ ReportSiteRequest SiteReporter::request_for(std::uint64_t now_ms, const Group& g
     std::optional<std::uint64_t> until_ms = now_ms;
     for (const SiteReporter* each : group) {
         const LinkDefinition& link = each->link_;
-        if (!link.paused)
+        if (!link.paused && (each == this || each->clock_))
             report.interval_ms = std::min(
                 report.interval_ms, each->rounds_.may_hang_up() ? link.every_ms : keep_alive_of(link, each->tuning_));
         if (link.push.empty()) continue;

@@ -57,7 +57,7 @@ class SiteReporter {
     std::optional<ClockReading> clock_;
     std::uint64_t measure_ms_ = 0, look_ms_ = 0, report_ms_ = 0;
     std::optional<std::uint64_t> connected_ms_;
-    bool is_connected_ = false, owes_report_ = false, is_health_due_ = false;
+    bool is_connected_ = false, owes_report_ = false, is_health_due_ = false, is_stalled_ = false;
     bool is_resting_ = false;  // between two rounds
 };
 
