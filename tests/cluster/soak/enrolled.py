@@ -1,4 +1,5 @@
-"""500 sites enrol at a hub of three with one invitation, and are all back within a minute of its restart.
+"""500 sites enrol at a hub of three with one invitation, and are all back within a minute of its restart. The hub
+misses none of them after its own outage, and exactly those 20 that are then killed.
 
 A mesh takes 64 links, so a few nodes stand for the sites. Each link has its own user, key and topic at the hub.
 """
@@ -11,7 +12,8 @@ from link_support import stored_count, write
 
 from .figures import Row
 
-SITES, LINKS_PER_NODE = 500, 63
+SITES, LINKS_PER_NODE = 500, 60  # so the last node has 20
+WITHIN_S = 30
 TOPIC = "readings"
 ENROL_LIMIT_S, RETURN_LIMIT_S = 600, 60
 
@@ -19,7 +21,7 @@ ENROL_LIMIT_S, RETURN_LIMIT_S = 600, 60
 def create_links(node, invitation, users):
     for user in users:
         options = ["--invitation", invitation, "--user", user, "--push", TOPIC, "--as", user + ".{topic}"]
-        Sedge(node).run("link", "create", user, *options, "--no-wait")
+        Sedge(node).run("link", "create", user, *options, "--keep-alive", "10s", "--no-wait")
 
 
 def seconds_until_stored(hub, users, count, began):
@@ -33,6 +35,22 @@ def seconds_until_stored(hub, users, count, began):
             stored = wait_until(lambda user=user: stored_count(client, f"{user}.{TOPIC}"), f"the topic of {user}")
             assert stored == count, f"the topic of {user} has {stored} records, not {count}"
     return took_s
+
+
+def missed_by(node):
+    return {each["subject"] for each in Sedge(node).health()["problems"] if each["kind"] == "site_silent"}
+
+
+def missed_during(hub, seconds):
+    """The sites that any node has named at any time."""
+    missed, end = set(), time.monotonic() + seconds
+
+    def is_over():
+        missed.update(*map(missed_by, hub.nodes))
+        return time.monotonic() > end
+
+    wait_until(is_over, "the watch ends", seconds + RETURN_LIMIT_S)
+    return missed
 
 
 def memory_of(hub):
@@ -60,12 +78,23 @@ def enrolled(nodes, _options):
         list(pool.map(create_links, sites, [invitation] * len(sites), shares))
     enrol_s = seconds_until_stored(hub.nodes[0], users, 1, start_all(hub))
     loaded = memory_of(hub)
+    admin.run("site", "expect", "*", "--within", f"{WITHIN_S}s")
+    wrongly_missed = missed_during(hub, 5)
 
     for node in hub.nodes:
         node.kill()
     for site in sites:
         write(site, TOPIC, [b"meanwhile"])
-    return_s = seconds_until_stored(hub.nodes[0], users, 2, start_all(hub))
+    outage_ends = time.monotonic() + WITHIN_S + 5
+    wait_until(lambda: time.monotonic() > outage_ends, "the outage is longer than the expectation", 2 * WITHIN_S)
+    began = start_all(hub)
+    wrongly_missed |= missed_during(hub, 0)
+    return_s = seconds_until_stored(hub.nodes[0], users, 2, began)
+    wrongly_missed |= missed_during(hub, WITHIN_S)
+    sites[-1].kill()
+    killed = set(shares[-1])
+    missed = missed_during(hub, WITHIN_S + 10)
+    is_exact = missed == killed and all(missed_by(node) == killed for node in hub.nodes)
     used = admin.json("invite", "list")["invitations"][0]["used"]
 
     enrolment = f"{SITES} sites enrol and push within {enrol_s:.1f} s, and take {used} uses; {loaded}; before, {idle}"
@@ -73,6 +102,8 @@ def enrolled(nodes, _options):
     return [
         Row("enrolled", enrolment, "one use each", used == SITES),
         Row("enrolled", restart, f"{RETURN_LIMIT_S} s", return_s <= RETURN_LIMIT_S),
+        Row("enrolled", f"the hub misses {len(wrongly_missed)} sites after its outage", "none", not wrongly_missed),
+        Row("enrolled", f"{len(killed)} sites are killed, and the hub names {len(missed)}", "exactly those", is_exact),
     ]
 
 
