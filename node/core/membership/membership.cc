@@ -202,7 +202,8 @@ void Membership::send(NodeId to, GossipMessage message) {
     // The suspected must hear of it from us, or they cannot refute (Lifeguard's buddy system).
     if (target != members_.end() && target->second.member.state != MemberState::alive)
         message.rumours.push_back(target->second.member);
-    for (Member& rumour : rumours_.take(options_.rumours_per_message, limit))
+    // A rumour is told only a few times, and would be lost on a broken path.
+    for (Member& rumour : rumours_.take(paths_.broken().contains(to) ? 0 : options_.rumours_per_message, limit))
         if (rumour.id != to) message.rumours.push_back(std::move(rumour));
     outgoing_.push_back({to, std::move(message)});
 }

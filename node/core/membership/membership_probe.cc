@@ -250,7 +250,8 @@ std::optional<NodeId> Membership::pick_dead() {
 std::vector<NodeId> Membership::pick_others(std::size_t count, NodeId except) {
     std::vector<NodeId> candidates;
     for (const auto& [id, entry] : members_)
-        if (id != self_id_ && id != except && entry.member.state == MemberState::alive) candidates.push_back(id);
+        if (id != self_id_ && id != except && entry.member.state == MemberState::alive && !paths_.broken().contains(id))
+            candidates.push_back(id);
     std::vector<NodeId> picked;
     while (picked.size() < count && !candidates.empty()) {
         const auto at = static_cast<std::ptrdiff_t>(random_.below(candidates.size()));
