@@ -22,10 +22,16 @@ GroupEviction::Amounts GroupEviction::excess_with(Amounts more) const {
 
 std::vector<std::string> GroupEviction::choose(Amounts& excess, std::string_view spared) const {
     if (!is_on() || !excess.any()) return {};
+    // A user's request deletes only its own groups. If it holds little, it gets the reserve, which a tick then frees.
+    const AskerShare& asker = store_.room().share;
+    const bool is_user = asker.user != FairShares::kNoUser && asker.user != FairShares::kExempt;
+    const Viewer viewer = is_user ? asker.permissions() : Viewer{true};
     std::vector<const ConsumerGroups::value_type*> idle;
     for (const auto& each : store_.groups()) {
         const auto& [name, group] = each;
-        if (group.member_count() == 0 && store_.idle_ms(group) >= idle_ms_ && name != spared) idle.push_back(&each);
+        if (group.member_count() == 0 && store_.idle_ms(group) >= idle_ms_ && name != spared &&
+            viewer.may_see(ResourceKind::group, name))
+            idle.push_back(&each);
     }
     const auto is_younger = [](const auto* a, const auto* b) {
         return std::tie(a->second.idle_since_ms, a->first) > std::tie(b->second.idle_since_ms, b->first);

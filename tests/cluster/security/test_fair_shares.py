@@ -48,6 +48,26 @@ def test_a_neighbour_gets_some_of_a_full_limit(new_node, keys, limit, take):
     assert "greedy" not in str(Sedge(node, keys=modest).health())
 
 
+def test_a_user_at_the_limit_pushes_out_only_its_own_groups(new_node, keys):
+    node = new_node("n1", keys=keys, options=["--group-expiry-at-limit", "1s"])
+    greedy, modest = start_with_neighbours(node)
+    admin = Sedge(node)
+    admin.run("topic", "create", "modest.t")
+    admin.run("topic", "create", "greedy.t", "-p", "1000")
+    Sedge(node, keys=modest).run("group", "seek", "modest.g", "--topic", "modest.t", "--to", "beginning")
+    offsets = [["greedy.t", partition, 0] for partition in range(1_000)]
+    with Client(node, keys=greedy) as client:
+
+        def commits(group):
+            client.send("commit_offsets", group=group, offsets=offsets)
+            return client.receive().error == "ok"
+
+        for number in range(102):
+            wait_until(lambda number=number: commits(f"greedy.{number}"), "an idle group gives way")
+    groups = admin.run("group", "list").stdout.split()
+    assert b"modest.g" in groups and b"greedy.0" not in groups
+
+
 def test_a_neighbour_can_wait_for_records(new_node, keys):
     node = new_node(
         "n1", keys=keys, options=["--max-waiting-fetches", "16", "--max-waiting-fetches-per-connection", "4"]
@@ -131,7 +151,7 @@ def test_quotas_for_every_user_and_for_invited_sites(new_node, keys, tmp_path):
         "oslo.{topic}",
     )
     users = admin.json("user", "list")
-    assert [each["quota"]["connections"] for each in users["users"] if each["name"] == "oslo"] == [4]
+    assert [each["quota"]["connections"] for each in users["users"] if each["user"] == "oslo"] == [4]
     admin.run("backup", tmp_path / "backup")
     restored = Sedge(new_node("restored", keys=keys).start())
     restored.run("restore", tmp_path / "backup")

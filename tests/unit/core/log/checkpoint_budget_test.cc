@@ -77,7 +77,9 @@ TEST_CASE("the cursors that a node admits fit their share, of which one topic ge
     CursorStep step{mesh_id, topic, {}, {UINT32_MAX}, {}, {{UINT64_MAX}, {UINT32_MAX}, UINT64_MAX}};
     OriginIndex index;
     std::size_t history_bytes = 0;  // they have a share of their own
-    for (std::size_t i = 0; index.admit(*logs[i % 3], step, kSegmentBytes).ok(); ++i, --step.partition.value) {
+    FairShares shares;
+    for (std::size_t i = 0; index.admit(*logs[i % 3], step, kSegmentBytes, catalogue, shares, FairShares::kNoUser).ok();
+         ++i, --step.partition.value) {
         const OriginTable change = OriginTable().change_by({.step = step}, Offset{UINT64_MAX - 1}, 1, UINT64_MAX);
         const std::size_t plain_bytes = change.encode({}, false).size();
         REQUIRE(plain_bytes <= OriginTable::stored_bytes(mesh_id, topic));
@@ -89,7 +91,10 @@ TEST_CASE("the cursors that a node admits fit their share, of which one topic ge
     const std::size_t bytes = encode_checkpoint(catalogue).size() - bytes_before - history_bytes;
     CHECK(bytes <= checkpoint_budget::cursor_bytes(kSegmentBytes) / 2);
     CHECK(bytes > checkpoint_budget::cursor_bytes(kSegmentBytes) / 4);
-    CHECK(index.admit(*catalogue.add({TopicId{{2}}, "u", 1, 1, {}}).partitions[0], step, kSegmentBytes).ok());
+    CHECK(index
+              .admit(*catalogue.add({TopicId{{2}}, "u", 1, 1, {}}).partitions[0], step, kSegmentBytes, catalogue,
+                     shares, FairShares::kNoUser)
+              .ok());
     index.remove(logs[0]->id);
-    CHECK(index.admit(*logs[1], step, kSegmentBytes).ok());
+    CHECK(index.admit(*logs[1], step, kSegmentBytes, catalogue, shares, FairShares::kNoUser).ok());
 }
