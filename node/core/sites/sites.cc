@@ -66,12 +66,13 @@ void Sites::hear(Now now, const ConnectionId& from, const RequestBody& request) 
     if (from.principal.kind == Principal::Kind::user) {
         const std::string_view user = users_.name_of(from.principal);
         if (table_.hear(now, user)) return;
-        if (table_.expects_exactly(user) || std::holds_alternative<OriginHistoryRequest>(request))
+        if (table_.expects_exactly(user) || table_.has_forgotten_old(user) ||
+            std::holds_alternative<OriginHistoryRequest>(request))
             (void)introduce(now, from, {});
     } else if (const std::string_view site = connections_.site_of(from); site.empty()) {
         connections_.on_request(now, from, request);
-    } else if (table_.hear(now, site)) {
-        return;
+    } else if (!table_.hear(now, site) && table_.has_forgotten_old(site)) {
+        (void)introduce(now, from, std::string(site));
     }
     const auto* cursors = std::get_if<OriginCursorsRequest>(&request);
     if (cursors != nullptr && is_id_of_mesh(cursors->mesh_id)) (void)introduce(now, from, cursors->mesh_id);
@@ -121,6 +122,8 @@ void Sites::on_request(Now now, const ConnectionId& from, std::uint64_t correlat
         return responder_.reject(from, correlation_id,
                                  {ErrorCode::not_leader, "this node may not know all sites yet; try again"});
     SitesResponse response{table_.list(now), table_.expectations(), now.wall_ms};
+    if (cluster_.feature_level() < kFeatureLevel4 && !cluster_.is_alone())
+        response.warnings.emplace_back("until all nodes are upgraded, each lists only the sites that call it");
     if (!request.name.empty())
         std::erase_if(response.sites, [&](const SiteInfo& each) { return each.name != request.name; });
     responder_.respond(from, correlation_id, std::move(response));
@@ -176,10 +179,14 @@ void Sites::on_request(Now now, const ConnectionId& from, std::uint64_t correlat
         std::erase_if(shard.expectations, [&](const SiteExpectation& each) { return each.pattern == name; });
         return Status{};
     };
-    edit(now, from, correlation_id, name, change, [this, name](Now, SitesResponse& response) {
-        response.changed = table_.erase(name) || response.changed;
-        connections_.forget(name);
-    });
+    edit(now, from, correlation_id, name, change,
+         [this, name, was_expected = table_.expects_exactly(name)](Now, SitesResponse& response) {
+             response.changed = table_.erase(name) || response.changed;
+             if (!table_.has_forgotten_old(name)) connections_.forget(name);
+             if (was_expected)
+                 response.warnings.push_back("the hub no longer expects " + name +
+                                             " by its name; if the site stays, run `sedge site expect` again");
+         });
 }
 
 void Sites::edit(Now now, const ConnectionId& from, std::uint64_t correlation_id, const std::string& name,
