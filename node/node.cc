@@ -6,6 +6,7 @@
 
 #include "node/core/access/revocation_keeper.h"
 #include "node/core/access/user_directory.h"
+#include "node/core/base/health_kinds.h"
 #include "node/core/links/link_board.h"
 #include "node/core/log/compacted/compacted_copies.h"
 #include "node/core/log/epoch_jump.h"
@@ -454,8 +455,13 @@ void Node::housekeeping(Now now) {
             if (auto files = diagnostics_.collect(text)) broker_->on_diagnostics(std::move(*files));
         }
         if (config_.http_policy.monitoring != gateway::HttpPolicy::Monitoring::guarded) metrics = std::vector<Metric>();
-        board_.publish({now.monotonic_ms, std::move(text), std::move(problems), is_stopping_, std::move(metrics),
-                        broker_->obstacle(now)});
+        std::string_view obstacle = broker_->obstacle(now);
+        // The core cannot foresee every cause, such as a path that drops only large packets.
+        if (obstacle.empty() &&
+            std::ranges::count(problems, std::string(HealthKind("mqtt_not_stored")), &HealthProblem::kind) != 0)
+            obstacle = "MQTT messages are not being stored";
+        board_.publish(
+            {now.monotonic_ms, std::move(text), std::move(problems), is_stopping_, std::move(metrics), obstacle});
     }
     trim_if_quiet(clients.bytes_received + clients.bytes_sent + peers.bytes_received + peers.bytes_sent,
                   now.monotonic_ms);

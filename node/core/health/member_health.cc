@@ -64,8 +64,8 @@ void MemberHealth::add_path_problems(std::vector<HealthProblem>& all) const {
         all.push_back({HealthKind("path_broken"), first + "," + second,
                        first + " and " + second +
                            " both run, but do not reach each other: check the network and the firewalls between them. "
-                           "Replicas on nodes that reach both lead meanwhile. A partition without such a replica is "
-                           "unavailable at one of the two"});
+                           "Replicas on nodes that reach both lead meanwhile. A partition without such a replica may "
+                           "be unavailable"});
     }
 }
 

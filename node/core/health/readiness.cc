@@ -12,12 +12,13 @@ namespace sedge::node {
 std::string_view Readiness::obstacle(Now now) const {
     if (!cluster_.is_alone() &&
         (!lifecycle_.knows_topics() || !cluster_.has_majority(now) || is_stranded(cluster_, options_.node_id)))
-        return "the node reaches no majority of the voters";
+        return lifecycle_.may_replicate() && !lifecycle_.knows_topics() ? "the node is starting"
+                                                                        : "the node reaches no majority of the voters";
     if (writes_.segment().disk_full() || writes_.is_stalled(now, options_.replica_lag_ms))
         return "the node's disk is full or stalled";
     std::set<std::string> names;
     if (!label_of(cluster_.membership().self(), kMqttLabel).empty()) {
-        for (const std::string_view each : {mqtt::kDefaultTopic, kMqttSessionsTopic, kMqttRetainedTopic})
+        for (const std::string_view each : {mqtt::kDefaultTopic, kMqttSessionsTopic, kMqttRetainedTopic, kGroupsTopic})
             names.emplace(each);
         for (const MqttRule& each : rules_.all()) names.insert(each.topic);
     }
