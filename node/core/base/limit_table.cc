@@ -52,14 +52,17 @@ constexpr std::array kLimitRows{
              true},
     LimitRow{LimitId::producers, "producers", kOfNode, "remembered idempotent producers",
              "the node forgets the one idle longest; let programs keep their producers, or lower --producer-expiry"},
-    LimitRow{LimitId::cursors, "cursors", kOfNode, "bytes for the cursors of copied partitions",
-             "copy into another topic, delete topics that receive copies, or raise --segment-bytes", true},
+    LimitRow{
+        LimitId::cursors, "cursors", kOfNode, "bytes for the cursors of copied partitions",
+        "raise --segment-bytes, or delete topics that receive copies; this counts all cursors, and the topic's twice",
+        true},
     LimitRow{LimitId::partition_cursors, "partition_cursors", kOfNode, "cursors of source partitions",
              "copy further sources into another topic", true},
     LimitRow{LimitId::partition_gaps, "partition_gaps", kOfNode, "gaps in the offsets",
              "let retention pass the gaps, or purge the records before them (sedge topic purge)", true},
     LimitRow{LimitId::key_index, "key_index", kOfNode, "bytes for the indexes of keys",
-             "raise --key-index-memory, or delete keys and compact their topics; a topic that is linked both ways does "
+             "raise --key-index-memory, or delete keys and compact their topics after tombstone_retention; a topic "
+             "that is linked both ways does "
              "not converge without its index"},
     LimitRow{LimitId::waiting_fetches, "waiting_fetches", kOfNode, "waiting requests",
              "stop consumers, or raise --max-waiting-fetches"},

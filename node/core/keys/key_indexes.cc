@@ -143,7 +143,8 @@ void KeyIndexes::charge(Now now, Entry& entry, const Topic& topic) {
     bytes_ -= entry.bytes;
     const std::string message = "the keys of topic '" + topic.description.name + "' do not fit the " +
                                 format_size_bytes(options_.key_index_bytes) + " that " + node_name(options_) +
-                                " has for key indexes; raise --key-index-memory, or delete keys and compact the topic";
+                                " has for key indexes; raise --key-index-memory, or delete keys and compact the topic "
+                                "after its tombstone_retention";
     entry = {.used_ms = now.monotonic_ms,
              .failure = {ErrorCode::invalid_config, message},
              .retry_ms = now.monotonic_ms + kGiveWayMs};

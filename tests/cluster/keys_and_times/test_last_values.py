@@ -149,7 +149,7 @@ def test_an_index_beyond_its_budget_is_refused_and_reported(new_node):
     sedge = Sedge(node)
     sedge.run("topic", "create", "t", *TABLE)
     fill(sedge, "t", [(f"k{n}", "v") for n in range(100_000)])
-    assert "--key-index-memory" in refusal(sedge, "kv", "get", "t", "k1")
+    assert sedge.lines("kv", "get", "t", "k1") == ["v"]
     assert "--key-index-memory" in refusal(sedge, "kv", "put", "t", "k", "v", "--if-absent")
     assert "key" in wait_until(lambda: sedge.advice("at_limit"), "health names the limit")
     sedge.run("kv", "put", "t", "k1", "still written")

@@ -53,10 +53,10 @@ Status OriginIndex::admit(const Partition& partition, const CursorStep& step, st
     };
     if (shares.admits({"cursors", most_bytes, charged_bytes(partition.id.topic), 2 * more_bytes}, user, held_bytes))
         return {};
-    return {ErrorCode::invalid_config, "the topic's cursors have reached its share of the " +
-                                           std::to_string(most_bytes) +
-                                           " bytes that a node has for them; copy into another topic, delete topics "
-                                           "that receive copies, or raise --segment-bytes"};
+    return {ErrorCode::invalid_config,
+            "the topic's cursors have reached its share of the " + std::to_string(most_bytes) +
+                " bytes that a node has for all cursors; raise --segment-bytes, or delete topics that receive copies. "
+                "If this topic has most of them, copy into another topic"};
 }
 
 std::uint64_t OriginIndex::admitted_bytes(std::uint64_t segment_bytes) {
