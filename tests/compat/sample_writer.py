@@ -17,6 +17,7 @@ import histories
 import interface
 import quiet_settings
 import retained
+import sites_and_devices
 import stored_entries
 import streams
 from harness import Client, Mesh, Nodes, Sedge, wait_until
@@ -272,6 +273,7 @@ def main(folder):
         writers[filtered_links.SAMPLE_NAME] = write_filtered_links_sample
         writers[stored_entries.SAMPLE_NAME] = lambda path: write_node_sample(path, stored_entries.write)
         writers[quiet_settings.SAMPLE_NAME] = lambda path: write_node_sample(path, quiet_settings.write)
+        writers[sites_and_devices.SAMPLE_NAME] = lambda path: write_node_sample(path, sites_and_devices.write)
     for name, write in writers.items():
         existed = (folder / name).exists()
         if not existed:
