@@ -37,6 +37,7 @@ inline constexpr auto kDaemonVariables = std::to_array<std::string_view>({
     "SEDGE_PROBE_TIMEOUT",
     "SEDGE_BROKEN_CONNECTION_TIMEOUT",
     "SEDGE_DIGEST_INTERVAL",
+    "SEDGE_DISCOVERY",
     "SEDGE_REPLICA_LAG",
     "SEDGE_REPLACE_VOTER",
     "SEDGE_LOG_LEVEL",
