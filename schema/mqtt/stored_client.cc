@@ -18,6 +18,7 @@ MqttClientInfo StoredClient::info() const {
     if (visit.arrival) {
         client.address = visit.arrival->detail;
         client.connected_ms = visit.arrival->wall_ms;
+        if (!terms.is_connected) client.node = visit.arrival->node;  // another node may have closed its session
     }
     client.disconnected_ms = visit.departure ? visit.departure->wall_ms : terms.closed_wall_ms;
     if (visit.departure) client.disconnect_reason = visit.departure->detail;

@@ -97,6 +97,9 @@ std::string mqtt_clients_table(const std::vector<MqttClientInfo>& clients, Displ
                    is_stored ? std::to_string(each.backlog) + (shows_cut ? "+" : "") : "-", cell(each.address),
                    time_cell(each.connected_ms), time_cell(each.disconnected_ms), cell(each.disconnect_reason)});
     }
+    // Scripts expect a number in that column.
+    if (display == Display::pipe && std::ranges::any_of(clients, &MqttClientInfo::is_backlog_cut))
+        complain("warning: some backlogs may be larger; --json tells which");
     return table.text(display);
 }
 

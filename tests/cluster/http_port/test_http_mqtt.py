@@ -22,7 +22,8 @@ def test_clients_are_listed_in_pages_and_described(new_node):
         found = api.get(f"/mqtt/clients?limit=2{query}")
         return [(each["id"], each["state"], each["backlog"]) for each in found["clients"]], found["more"]
 
-    wait_until(lambda: page("&after=ab") == ([(odd, "absent", 1), ("sensor", "connected", 0)], False), "the last page")
+    wait_until(lambda: page("&after=ab") == ([("gone", "departed", 0), (odd, "absent", 1)], True), "the second page")
+    assert page("&after=gone") == ([(odd, "absent", 1), ("sensor", "connected", 0)], False)
     assert page("") == ([("a", "absent", 1), ("ab", "absent", 1)], True)
     described = api.get(f"/mqtt/clients/{quote(odd, safe='')}")
     assert described == Sedge(node).json("mqtt", "client", "describe", odd)
