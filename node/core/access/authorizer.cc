@@ -172,7 +172,8 @@ bool Authorizer::admit_by_rule(const ConnectionId& from, const Request& request)
                 if (std::is_same_v<Body, DiagnosticsRequest> && !from.is_client()) return true;
                 return refuse(from, request, needs_admin_for(api_name(request.body)));
             } else if constexpr (std::is_same_v<Body, ListMqttClientsRequest>) {
-                return viewer_of(from).may_list_devices() || refuse(from, request, lacks_device_list(name_of(from)));
+                return (principal.kind != Principal::Kind::node && viewer_of(from).may_list_devices()) ||
+                       refuse(from, request, lacks_device_list(name_of(from)));
             } else if constexpr (std::is_same_v<Body, ListUsersRequest>) {
                 const bool lists_itself =
                     principal.kind == Principal::Kind::user && !body.with_passwords &&
