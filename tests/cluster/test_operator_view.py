@@ -28,6 +28,7 @@ def mesh_with_a_lagging_group(new_node):
 
 def test_the_rules_use_only_metrics_and_kinds_that_exist(new_node):
     mesh, coordinator = mesh_with_a_lagging_group(new_node)
+    Sedge(coordinator).run("site", "expect", "oslo", "--within", "1h")
     with socket.socket() as closed:
         closed.bind(("127.0.0.1", 0))
         remote = f"127.0.0.1:{closed.getsockname()[1]}"

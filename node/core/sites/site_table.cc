@@ -48,6 +48,10 @@ std::optional<std::uint64_t> age_at(Now now, std::optional<std::int64_t> time_ms
 
 // A box that replaces another has a new mesh id. Only two meshes that share a user take turns.
 void set_site_report(SiteInfo& site, SiteReport report) {
+    const bool is_abandoned = std::ranges::count(site.report.problems, kBacklogAbandoned) != 0 ||
+                              (report.mesh_id != site.report.mesh_id && site.report.lag_records != 0);
+    if (is_abandoned && std::ranges::count(report.problems, kBacklogAbandoned) == 0)
+        report.problems.emplace_back(kBacklogAbandoned);
     if (!site.report.mesh_id.empty() && report.mesh_id != site.report.mesh_id) {
         site.is_shared = site.is_shared || report.mesh_id == site.former_mesh;
         site.former_mesh = site.report.mesh_id;
@@ -146,6 +150,7 @@ bool SiteTable::merge(std::uint64_t asked_ms, const SiteInfo& theirs) {
         const auto earlier_ms = static_cast<std::uint64_t>(
             std::max<std::int64_t>(row.heard_at_ms.value_or(0) - heard_at_ms.value_or(0), 0));
         row.info.silent_ms = std::max(row.info.silent_ms, theirs.silent_ms - std::min(theirs.silent_ms, earlier_ms));
+        if (is_late_site(row.info)) row.redial_ms = 0;
     }
     if (reported_at_ms > row.reported_at_ms) {
         if (theirs.report != row.info.report) row.version = ++version_;

@@ -25,7 +25,7 @@ bool is_id_of_mesh(std::string_view source) {
 std::string silence_text(const SiteInfo& site) {
     const std::string text = site.heard_ms == 0
                                  ? "the hub has never heard the site"
-                                 : "the hub has not heard the site for " +
+                                 : "the hub has listened for the site in vain for " +
                                        (site.silent_ms < 120'000 ? std::to_string(site.silent_ms / 1'000) + " s"
                                                                  : duration_text(site.silent_ms));
     return text + (site.within_ms == 0 ? "" : ", and expects it within " + format_duration_ms(site.within_ms)) +
@@ -63,11 +63,15 @@ void Sites::on_tick(Now now) {
 void Sites::hear(Now now, const ConnectionId& from, const RequestBody& request) {
     now_ = now;
     if (from.stamp.is_own_link) return;
+    const auto may_push = [&](std::string_view topic) {
+        return users_.allows(from.principal, Operation::write, ResourceKind::topic, topic);
+    };
     if (from.principal.kind == Principal::Kind::user) {
         const std::string_view user = users_.name_of(from.principal);
         if (table_.hear(now, user)) return;
+        const auto* history = std::get_if<OriginHistoryRequest>(&request);
         if (table_.expects_exactly(user) || table_.has_forgotten_old(user) ||
-            std::holds_alternative<OriginHistoryRequest>(request))
+            (history != nullptr && !history->sources.empty() && may_push(history->topic)))
             (void)introduce(now, from, {});
     } else if (const std::string_view site = connections_.site_of(from); site.empty()) {
         connections_.on_request(now, from, request);
@@ -75,7 +79,8 @@ void Sites::hear(Now now, const ConnectionId& from, const RequestBody& request) 
         (void)introduce(now, from, std::string(site));
     }
     const auto* cursors = std::get_if<OriginCursorsRequest>(&request);
-    if (cursors != nullptr && is_id_of_mesh(cursors->mesh_id)) (void)introduce(now, from, cursors->mesh_id);
+    if (cursors != nullptr && is_id_of_mesh(cursors->mesh_id) && may_push(cursors->topic))
+        (void)introduce(now, from, cursors->mesh_id);
 }
 
 Result<std::string> Sites::introduce(Now now, const ConnectionId& from, std::string_view mesh_id) {
@@ -124,6 +129,8 @@ void Sites::on_request(Now now, const ConnectionId& from, std::uint64_t correlat
     SitesResponse response{table_.list(now), table_.expectations(), now.wall_ms};
     if (cluster_.feature_level() < kFeatureLevel4 && !cluster_.is_alone())
         response.warnings.emplace_back("until all nodes are upgraded, each lists only the sites that call it");
+    if (!cluster_.has_majority(now))
+        response.warnings.emplace_back("this node reaches no majority, so its list may be outdated");
     if (!request.name.empty())
         std::erase_if(response.sites, [&](const SiteInfo& each) { return each.name != request.name; });
     responder_.respond(from, correlation_id, std::move(response));
@@ -222,6 +229,11 @@ void Sites::add_problems(Now now, std::vector<HealthProblem>& all) const {
             notices.push_back({HealthKind("site_unhealthy"), site.name,
                                "several meshes log in as this user, so the hub would not miss one of them. Give each a "
                                "user of its own, and then run: sedge site forget " +
+                                   site.name});
+        } else if (std::ranges::count(site.report.problems, kBacklogAbandoned) != 0) {
+            notices.push_back({HealthKind("site_unhealthy"), site.name,
+                               "a new mesh has replaced one that still had records to send, which the hub may lack. To "
+                               "accept that: sedge site forget " +
                                    site.name});
         } else if (!site.report.problems.empty()) {
             notices.push_back({HealthKind("site_unhealthy"), site.name,

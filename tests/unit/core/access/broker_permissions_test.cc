@@ -136,7 +136,7 @@ std::vector<PermissionRow> permission_rows() {
         {DeleteInvitationRequest{"fleet"}, "a"},
         {ListInvitationsRequest{}, "a"},
         {EnrolRequest{"oslo"}, "a", ErrorCode::invalid_config},
-        {OriginCursorsRequest{"plant.t", {}, "5eed"}, "apnwmM", ok, true},
+        {OriginCursorsRequest{"plant.t", {}, "ship-5eed"}, "apnwmM", ok, true},
         {OriginCursorsRequest{"plant.t"}, "apnrmcCM", ok, true},
         // The groups' own topic.
         {FetchRequest{kGroupsTopic, {}, {}}, "ap", ok, true},

@@ -94,11 +94,21 @@ TEST_CASE("outages excuse a site once, and a corrected clock moves its times") {
     CHECK(table.list(corrected).front().report.complete_until_ms == 2 * kDayMs - 7);
 }
 
+TEST_CASE("the hub remembers that a replaced box had a backlog") {
+    const std::uint64_t lag = GENERATE(0U, 5U);
+    SiteTable table;
+    table.add("oslo", "old");
+    table.take_report({}, "oslo", {.mesh_id = "old", .lag_records = lag});
+    for (int report = 0; report < 2; ++report) table.take_report({}, "oslo", {"new"});
+    CHECK(table.list({}).front().report.problems.size() == (lag == 0 ? 0 : 1));
+}
+
 TEST_CASE("a register holds the largest sites") {
     const std::string name(limits::kMaxUserNameBytes, 'n'), word(32, 'w');
     constexpr std::uint64_t kHuge = UINT64_MAX;
-    const auto report = checked_report(
+    auto report = checked_report(
         {name, word, kHuge, std::vector(limits::kMaxReportedProblems, word), true, kHuge, kHuge, kHuge, kHuge});
+    report->problems.emplace_back(kBacklogAbandoned);
     const SiteShard shard{std::vector(kMaxPerSiteShard, SiteInfo{name, *report, kHuge, kHuge, 0, true, name, true}),
                           std::vector(kMaxPerSiteShard, SiteExpectation{name, kHuge})};
     CHECK(encode_site_shard(shard).size() <= register_limits::kMaxValueBytes);
