@@ -2,15 +2,15 @@
 
 import pytest
 
-from harness import Sedge, wait_until
+from harness import Keys, Sedge, wait_until
 from link_support import add_link_user, create_link, write
 from releases import RELEASES
 
 
 @pytest.mark.parametrize("release", [each for each in RELEASES if each.storage_format in (2, 3)], ids=str)
 @pytest.mark.parametrize("is_secured", [False, True])
-def test_an_older_site_is_listed_and_returns_after_it_is_forgotten(new_node, keys, release, is_secured):
-    site, hub = new_node("site"), new_node("hub", keys=keys if is_secured else None).start()
+def test_an_older_site_is_listed_and_returns_after_it_is_forgotten(new_node, tmp_path, release, is_secured):
+    site, hub = new_node("site"), new_node("hub", keys=Keys(tmp_path / "keys") if is_secured else None).start()
     site.program = release.programs / "sedged"
     write(site.start(), "readings", [b"first"])
     if is_secured:
