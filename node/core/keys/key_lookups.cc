@@ -114,6 +114,12 @@ KeyLookups::Step KeyLookups::take_indexed(Lookup& lookup, const std::vector<Shar
 
 KeyLookups::Step KeyLookups::advance_by_search(Lookup& lookup, const Topic& topic, const Partition& partition) {
     KeySearch& search = lookup.search ? *lookup.search : lookup.search.emplace(lookup.key, lookup.from_ms, lookup.end);
+    // Searches of whole logs take turns by user, so that one user's many gets do not starve another's.
+    const auto is_same_users = [&lookup](const auto& each) {
+        const ConnectionId& other = each.second.from;
+        return each.second.search && other.principal == lookup.from.principal && other.origin == lookup.from.origin;
+    };
+    if (topic.description.config.compacts && std::ranges::any_of(running_, is_same_users)) return Step::waits;
     if (auto read = search.next_read(partition)) return start_read(lookup, std::move(*read), Isolation::committed);
     // A pass may have removed the record for one that was written after the search began.
     if (!search.found() && topic.description.config.compacts && lookup.compaction != mark_of(partition).version)
