@@ -221,7 +221,10 @@ void Sites::edit(Now now, const ConnectionId& from, std::uint64_t correlation_id
 void Sites::add_problems(Now now, std::vector<HealthProblem>& all) const {
     std::vector<HealthProblem> notices;  // last, since a long list is cut
     for (const SiteInfo& site : table_.list(now)) {
-        if (site.is_silent && site.within_ms != 0) {
+        if (site.heard_ms == 0 && limit_use().ratio() >= 1) {
+            all.push_back({HealthKind("site_silent"), site.name,
+                           "the hub expects the site, but cannot watch it at its limit of sites; forget others"});
+        } else if (site.is_silent && site.within_ms != 0) {
             all.push_back({HealthKind("site_silent"), site.name, silence_text(site)});
         } else if (site.is_silent) {
             notices.push_back({HealthKind("site_away"), site.name, silence_text(site)});
