@@ -202,6 +202,16 @@ def test_any_node_serves_the_mesh_through_a_failover(new_node):
     wait_until(lambda: not api.get("/health")["healthy"], "health reports the dead node")
 
 
+def test_a_node_is_ready_only_with_a_majority(new_node):
+    first, second, third = Mesh(new_node, 3).start().nodes
+    wait_until(lambda: Api(first).status("//readyz") == 200, "the node is ready")
+    second.kill()
+    third.kill()
+    wait_until(lambda: Api(first).status("//readyz") == 503, "the node is not ready")
+    second.start()
+    wait_until(lambda: Api(first).status("//readyz") == 200, "the node is ready again")
+
+
 def test_operators_reshape_a_mesh(new_node):
     mesh = Mesh(new_node, 3).start()
     api = Api(mesh.nodes[0])

@@ -65,6 +65,20 @@ def test_a_backlog_and_a_dead_site_look_different(new_node, keys, tmp_path):
     assert "never heard" in Sedge(restored).advice("site_silent")
 
 
+def test_the_backlog_of_a_paused_link_reaches_the_hub(new_node):
+    site, hub = new_node("site").start(), new_node("hub").start()
+    for topic in ("alarms", "video"):
+        write(site, topic, [b"first"])
+        create_link(site, topic, hub, "--push", topic, *OFTEN)
+        expect(hub, topic, [b"first"])
+    Sedge(site).run("link", "pause", "video")
+    wait_until(lambda: Sedge(site).json("link", "describe", "video")["state"] == "paused", "the link pauses")
+    write(site, "video", numbered(0, 100))
+    written_ms = time.time() * 1000
+    seen = wait_for_site(hub, lambda each: each["lag_records"] > 0, "the hub sees the backlog")
+    assert complete_ms(seen) < written_ms
+
+
 def test_a_report_is_bounded_and_speaks_only_for_its_user(new_node, keys):
     hub = new_node("hub", keys=keys).start()
     report = {"mesh_id": "bergen", "release": "sedge 9", "problems": ["disk_full", "two_nodes"]}

@@ -52,6 +52,22 @@ TEST_CASE("a deposed leader gives no old value, and judges no condition", "[keys
     CHECK(mesh.until([&] { return mesh.value_at(old) == "second"; }));
 }
 
+TEST_CASE("one user's searches without an index take one disk read at a time", "[keys]") {
+    BrokerOptions options;
+    options.key_index_bytes = options.recent_bytes = 0;
+    BrokerShell shell(options);
+    REQUIRE(shell.error_of(CreateTopicRequest{"t", 1, 1, {{"cleanup", "compact"}}}) == ErrorCode::ok);
+    REQUIRE(shell.error_of(TableMesh::put("first", {})) == ErrorCode::ok);
+    const GetKeyRequest get{"t", as_bytes("k")};
+    REQUIRE(shell.error_of(get) == ErrorCode::ok);
+    for (int count = 0; count < 10; ++count) shell.send("c" + std::to_string(count), get);
+    shell.turn();
+    CHECK(shell.reads.size() == 1);
+    shell.settle();
+    CHECK(shell.answers.size() == 10);
+    for (const TestAnswer& each : shell.answers) CHECK(body_of<GetKeyResponse>(each).record.has_value());
+}
+
 TEST_CASE("a node that has missed a topic's growth gives no old value", "[keys]") {
     TableMesh mesh;
     mesh.administer(CreateTopicRequest{"grows", 1, 1, {{"cleanup", "compact"}}});
