@@ -160,10 +160,9 @@ inline Named<RequestBody> version_2_requests() {
     };
 }
 
-inline Named<SampleResponse> version_2_responses() {
-    const auto to = [](const RequestBody& request, ResponseBody body) {
-        return SampleResponse{request.index(), std::move(body)};
-    };
+inline SampleResponse to(const RequestBody& request, ResponseBody body) { return {request.index(), std::move(body)}; }
+
+inline Named<SampleResponse> log_group_and_link_responses() {
     const PartitionIndex third{3};
     const Buffer opaque{std::byte{1}, std::byte{0xFF}};
     const TopicId id{{0xF0, 0xF1}};
@@ -218,6 +217,12 @@ inline Named<SampleResponse> version_2_responses() {
                 {{"5eed5eed", id, third, {Offset{77}, Epoch{5}, 12}, 0, {{Epoch{4}, Offset{30}}}, true}},
                 {{7, Epoch{2}, Offset{10}, Offset{20}}},
                 true})},
+    };
+}
+
+inline Named<SampleResponse> version_2_responses() {
+    Named<SampleResponse> all = log_group_and_link_responses();
+    const Named<SampleResponse> others{
         {"list_invitations",
          to(ListInvitationsRequest{},
             InvitationsResponse{
@@ -270,6 +275,8 @@ inline Named<SampleResponse> version_2_responses() {
         {"error, fenced",
          to(EndTransactionRequest{}, ErrorResponse{{ErrorCode::fenced, "another producer has the id"}, {}, {}, {}})},
     };
+    all.insert(all.end(), others.begin(), others.end());
+    return all;
 }
 
 // All are stamped.

@@ -43,6 +43,17 @@ std::vector<PermissionRow> user_rows() {
     };
 }
 
+std::vector<PermissionRow> site_and_device_rows() {
+    using enum ErrorCode;
+    return {
+        {ReportSiteRequest{}, kValidPrincipals, bad_request},
+        {ListSitesRequest{}, "apnM"},
+        {ExpectSitesRequest{{"far*", 60'000}}, "a"},
+        {ForgetSiteRequest{"oslo"}, "a"},
+        {ListMqttClientsRequest{}, "ap"},
+    };
+}
+
 // Some requests fail behind the check on purpose, so that they leave the mesh as it is for the next principal.
 std::vector<PermissionRow> permission_rows() {
     using enum ErrorCode;
@@ -124,11 +135,6 @@ std::vector<PermissionRow> permission_rows() {
         {AddZmqEntryRequest{{.name = "e", .nodes = {"nowhere"}}}, "a", invalid_config},
         {RemoveZmqEntryRequest{"e"}, "a"},
         {ListZmqEntriesRequest{}, "apnM"},
-        {ReportSiteRequest{}, kValidPrincipals, bad_request},
-        {ListSitesRequest{}, "apnM"},
-        {ExpectSitesRequest{{"far*", 60'000}}, "a"},
-        {ForgetSiteRequest{"oslo"}, "a"},
-        {ListMqttClientsRequest{}, "ap"},
         {ListMqttRulesRequest{}, "apnM"},
         {FindMqttTopicRequest{"a"}, "apnM"},
         {ReadMqttRetainedRequest{"#"}, "apnM"},
@@ -144,6 +150,7 @@ std::vector<PermissionRow> permission_rows() {
         {one_record(kGroupsTopic), "ap", invalid_topic_name, true},
         {AlterTopicRequest{kGroupsTopic, {}}, "ap", invalid_topic_name},
     };
+    std::ranges::copy(site_and_device_rows(), std::back_inserter(rows));
     std::ranges::copy(user_rows(), std::back_inserter(rows));
     rows.push_back({DeleteTopicRequest{kGroupsTopic}, ""});  // it would succeed for "ap"; see the end of the test
     return rows;
