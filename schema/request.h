@@ -23,6 +23,7 @@
 #include "schema/ids.h"
 #include "schema/invitations.h"
 #include "schema/isolation.h"
+#include "schema/kafka_members.h"
 #include "schema/key_condition.h"
 #include "schema/last_values.h"
 #include "schema/limits.h"
@@ -239,7 +240,7 @@ using RequestBody =
                  CreateInvitationRequest, DeleteInvitationRequest, ListInvitationsRequest, EnrolRequest, FindMqttTopicRequest,
                  ReadMqttRetainedRequest, NoteLinkRequest, WatchTopicsRequest, DigestKeysRequest, AddZmqEntryRequest,
                  RemoveZmqEntryRequest, ListZmqEntriesRequest, ReportSiteRequest, ExpectSitesRequest, ForgetSiteRequest,
-                 ListSitesRequest, ListMqttClientsRequest>;
+                 ListSitesRequest, ListMqttClientsRequest, ConsumerHeartbeatRequest, DescribeMembersRequest>;
 
 struct Request {
     std::uint64_t correlation_id = 0;

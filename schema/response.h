@@ -18,6 +18,7 @@
 #include "schema/classic_groups.h"
 #include "schema/ids.h"
 #include "schema/invitations.h"
+#include "schema/kafka_members.h"
 #include "schema/last_values.h"
 #include "schema/link_checks.h"
 #include "schema/links.h"
@@ -243,7 +244,8 @@ using ResponseBody = std::variant<HelloResponse, MetadataResponse, TopicResponse
                                   JoinGroupResponse, SyncGroupResponse, LinkResponse, ListLinksResponse, OriginCursorsResponse,
                                   RevocationsResponse, OriginHistoryResponse, MqttRulesResponse, GetKeyResponse, InvitationsResponse,
                                   FindMqttTopicResponse, MqttRetainedResponse, WatchTopicsResponse, DigestKeysResponse,
-                                  ZmqEntriesResponse, ReportSiteResponse, SitesResponse, MqttClientsResponse>;
+                                  ZmqEntriesResponse, ReportSiteResponse, SitesResponse, MqttClientsResponse,
+                                  ConsumerHeartbeatResponse, DescribeMembersResponse>;
 
 struct Response {
     std::uint64_t correlation_id = 0;

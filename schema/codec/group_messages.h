@@ -21,6 +21,8 @@ inline constexpr std::array kGroupApis{
     api<ClassicHeartbeatRequest, CommitOffsetsResponse>("classic_heartbeat").since(2).at_coordinator(),
     api<LeaveGroupRequest, CommitOffsetsResponse>("leave_group").since(2).at_coordinator(),
     api<DeleteOffsetsRequest, CommitOffsetsResponse>("delete_offsets").since(2).at_coordinator(),
+    api<ConsumerHeartbeatRequest, ConsumerHeartbeatResponse>("consumer_heartbeat").since(2).at_coordinator(),
+    api<DescribeMembersRequest, DescribeMembersResponse>("describe_members").since(2).at_coordinator().read_only(),
 };
 
 inline constexpr const char* kWantedMember = "a string of at most 128 printable ASCII characters";
@@ -182,5 +184,57 @@ inline constexpr auto kFields<LeaveGroupRequest> =
 template <>
 inline constexpr auto kFields<DeleteOffsetsRequest> =
     Table{required("group", &DeleteOffsetsRequest::group), required("partitions", &DeleteOffsetsRequest::partitions)};
+
+template <>
+inline constexpr auto kFields<MemberPartitions> =
+    Table{required("topic_id", &MemberPartitions::topic_id), required("partitions", &MemberPartitions::partitions),
+          optional("topic", &MemberPartitions::topic)};
+
+template <>
+inline constexpr auto kFields<ConsumerHeartbeatRequest> =
+    Table{required("group", &ConsumerHeartbeatRequest::group),
+          required("member", &ConsumerHeartbeatRequest::member).must_be(kWantedMember, is_member_id),
+          optional("epoch", &ConsumerHeartbeatRequest::epoch),
+          optional("topics", &ConsumerHeartbeatRequest::topics),
+          optional("patterns", &ConsumerHeartbeatRequest::patterns),
+          optional("regex", &ConsumerHeartbeatRequest::regex),
+          optional("owned", &ConsumerHeartbeatRequest::owned),
+          optional("rebalance_ms", &ConsumerHeartbeatRequest::rebalance_ms),
+          optional("leave", &ConsumerHeartbeatRequest::leave),
+          optional("will_return", &ConsumerHeartbeatRequest::will_return),
+          optional("instance", &ConsumerHeartbeatRequest::instance),
+          optional("session_ms", &ConsumerHeartbeatRequest::session_ms).must_be("1000 to 3600000", is_session_time),
+          optional("client_id", &ConsumerHeartbeatRequest::client_id),
+          optional("client_host", &ConsumerHeartbeatRequest::client_host),
+          optional("ranges", &ConsumerHeartbeatRequest::wants_ranges)};
+
+template <>
+inline constexpr auto kFields<ConsumerHeartbeatResponse> =
+    Table{required("epoch", &ConsumerHeartbeatResponse::epoch),
+          required("assigned", &ConsumerHeartbeatResponse::assigned),
+          optional("rebalancing", &ConsumerHeartbeatResponse::is_rebalancing),
+          optional("group", &ConsumerHeartbeatResponse::group),
+          optional("member", &ConsumerHeartbeatResponse::member),
+          optional("subscription", &ConsumerHeartbeatResponse::subscription)};
+
+template <>
+inline constexpr auto kFields<DescribeMembersRequest> = Table{required("group", &DescribeMembersRequest::group)};
+
+template <>
+inline constexpr auto kFields<MemberDescription> = Table{required("member", &MemberDescription::member),
+                                                         required("epoch", &MemberDescription::epoch),
+                                                         required("topics", &MemberDescription::topics),
+                                                         required("assigned", &MemberDescription::assigned),
+                                                         optional("revoked", &MemberDescription::revoked),
+                                                         optional("instance", &MemberDescription::instance),
+                                                         optional("regex", &MemberDescription::regex),
+                                                         optional("client_id", &MemberDescription::client_id),
+                                                         optional("client_host", &MemberDescription::client_host),
+                                                         optional("paused", &MemberDescription::is_paused)};
+
+template <>
+inline constexpr auto kFields<DescribeMembersResponse> =
+    Table{required("epoch", &DescribeMembersResponse::epoch), required("members", &DescribeMembersResponse::members),
+          optional("ranges", &DescribeMembersResponse::has_ranges)};
 
 }  // namespace sedge::codec

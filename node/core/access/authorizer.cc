@@ -59,11 +59,12 @@ class MissingPermission {
 
     Missing operator()(const GroupHeartbeatRequest& request) const {
         if (const Missing missing = on_group(Operation::read, request.group)) return missing;
-        if (!request.topics) return std::nullopt;
-        for (const std::string_view topic : *request.topics) {
-            if (const Missing missing = on_topic(Operation::read, topic)) return missing;
-        }
-        return std::nullopt;
+        return on_subscription(request.topics);
+    }
+    Missing operator()(const ConsumerHeartbeatRequest& request) const {
+        if (const Missing missing = on_group(Operation::read, request.group)) return missing;
+        if (const Missing missing = on_subscription(request.topics)) return missing;
+        return on_subscription(request.patterns);
     }
     Missing operator()(const CommitOffsetsRequest& request) const { return on_offsets(request.group, request.offsets); }
     Missing operator()(const OneOf<JoinGroupRequest, SyncGroupRequest, ClassicHeartbeatRequest, LeaveGroupRequest> auto&
@@ -96,7 +97,9 @@ class MissingPermission {
         return unless_allowed({Operation::manage, ResourceKind::transaction, request.transactional_id});
     }
 
-    Missing operator()(const DescribeGroupRequest& request) const { return on_group(std::nullopt, request.group); }
+    Missing operator()(const OneOf<DescribeGroupRequest, DescribeMembersRequest> auto& request) const {
+        return on_group(std::nullopt, request.group);
+    }
     Missing operator()(const OneOf<DeleteGroupRequest, DeleteOffsetsRequest> auto& request) const {
         return on_group(Operation::manage, request.group);
     }
@@ -116,6 +119,13 @@ class MissingPermission {
     }
     Missing on_group(std::optional<Operation> operation, std::string_view name) const {
         return unless_allowed({operation, ResourceKind::group, name});
+    }
+    Missing on_subscription(const std::optional<std::vector<std::string_view>>& topics) const {
+        if (!topics) return std::nullopt;
+        for (const std::string_view topic : *topics) {
+            if (const Missing missing = on_topic(Operation::read, topic)) return missing;
+        }
+        return std::nullopt;
     }
     Missing on_offsets(std::string_view group, const std::vector<GroupOffset>& offsets) const {
         if (!authorizer_.may_see(from_, ResourceKind::group, group)) {
@@ -182,7 +192,8 @@ bool Authorizer::admit_by_rule(const ConnectionId& from, const Request& request)
             } else {
                 const std::optional<Need> missing = MissingPermission(*this, from)(body);
                 if (missing) return refuse(from, request, lacks_permission(users_, principal, *missing));
-                if constexpr (std::is_same_v<Body, GroupHeartbeatRequest>) return admit_member(from, request, body);
+                if constexpr (OneOf<Body, GroupHeartbeatRequest, ConsumerHeartbeatRequest>)
+                    return admit_member(from, request, body);
                 return true;
             }
         },
@@ -310,6 +321,30 @@ bool Authorizer::admit_member(const ConnectionId& from, const Request& request,
     return true;
 }
 
+// Only a join surely replaces the whole subscription, so a barred member that changes a part of it must join again.
+bool Authorizer::admit_member(const ConnectionId& from, const Request& request,
+                              const ConsumerHeartbeatRequest& heartbeat) {
+    const auto topic = barred_.find(from.principal, heartbeat.group, heartbeat.member);
+    if (!topic) return true;
+    const bool keeps_subscription = heartbeat.leave ? heartbeat.will_return : heartbeat.epoch != 0;
+    if (keeps_subscription && !allows(from, {Operation::read, ResourceKind::topic, *topic})) {
+        if (!heartbeat.topics && !heartbeat.patterns)
+            return refuse(from, request, forbidden_assignment(from.principal, *topic));
+        return reject(from, request, {ErrorCode::stale_generation, "the member has lost a permission; join again"});
+    }
+    barred_.remove(from.principal, heartbeat.group, heartbeat.member);
+    return true;
+}
+
+Status Authorizer::check_stored_topics(const ConnectionId& to, const ConsumerHeartbeatResponse& response) {
+    for (const std::string& topic : response.subscription) {
+        if (allows(to, {Operation::read, ResourceKind::topic, topic})) continue;
+        barred_.add(to.principal, response.group, response.member, topic);
+        return logged(to, "consumer_heartbeat", forbidden_assignment(to.principal, topic));
+    }
+    return {};
+}
+
 bool Authorizer::refuse(const ConnectionId& from, const Request& request, Status status) {
     return reject(from, request, logged(from, api_name(request.body), std::move(status)));
 }
@@ -341,7 +376,8 @@ std::optional<std::string_view> Authorizer::forbidden_topic(const ConnectionId& 
 // The heartbeat may be in the name of another user's member, whose topic must not be revealed.
 Status Authorizer::forbidden_assignment(const Principal& principal, std::string_view topic) const {
     if (users_.is_valid(principal) && !users_.knows_topic(principal, topic)) {
-        return {ErrorCode::not_authorized, "this member is assigned a topic that the user may not read"};
+        return {ErrorCode::not_authorized, "this member is assigned a topic that the user may not read",
+                ErrorReason::topic_permission};
     }
     return lacks_permission(users_, principal, {Operation::read, ResourceKind::topic, topic});
 }
@@ -368,6 +404,11 @@ void Authorizer::filter_group_response(const ConnectionId& to, ResponseBody& res
                       [&](const GroupSummary& each) { return !may_see(to, ResourceKind::group, each.group); });
     } else if (auto* group = std::get_if<DescribeGroupResponse>(&response)) {
         hide_topics(to, *group);
+    } else if (auto* members = std::get_if<DescribeMembersResponse>(&response)) {
+        hide_topics(to, *members);
+    } else if (const auto* consumer = std::get_if<ConsumerHeartbeatResponse>(&response)) {
+        if (Status status = check_stored_topics(to, *consumer); !status.ok())
+            response = ErrorResponse{std::move(status), {}, {}, {}};
     } else if (auto* joined = std::get_if<JoinGroupResponse>(&response)) {
         hide_topics(to, *joined);
     } else if (auto* transactions = std::get_if<ListTransactionsResponse>(&response)) {
@@ -401,6 +442,16 @@ void Authorizer::hide_topics(const ConnectionId& to, DescribeGroupResponse& grou
         if (sees_all_topics(to)) continue;
         hide_in_subscription(member.classic->metadata, is_hidden);
         hide_in_assignment(member.classic->assignment, is_hidden);
+    }
+}
+
+void Authorizer::hide_topics(const ConnectionId& to, DescribeMembersResponse& group) const {
+    const auto is_hidden = [&](std::string_view topic) { return !may_see(to, ResourceKind::topic, topic); };
+    for (MemberDescription& member : group.members) {
+        std::erase_if(member.topics, is_hidden);
+        for (std::vector<MemberPartitions>* list : {&member.assigned, &member.revoked})
+            std::erase_if(*list, [&](const MemberPartitions& each) { return is_hidden(each.topic); });
+        if (!sees_all_topics(to)) member.regex.clear();
     }
 }
 

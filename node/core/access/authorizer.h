@@ -86,12 +86,16 @@ class Authorizer {
     bool reject(const ConnectionId& from, const Request& request, Status status);
     bool refuse(const ConnectionId& from, const Request& request, Status status);
     bool admit_member(const ConnectionId& from, const Request& request, const GroupHeartbeatRequest& heartbeat);
+    bool admit_member(const ConnectionId& from, const Request& request, const ConsumerHeartbeatRequest& heartbeat);
+    // Bars the member unless the client may read all that it subscribes to.
+    Status check_stored_topics(const ConnectionId& to, const ConsumerHeartbeatResponse& response);
     std::optional<std::string_view> forbidden_topic(const ConnectionId& from,
                                                     const GroupHeartbeatResponse& assignment) const;
     Status forbidden_assignment(const Principal& principal, std::string_view topic) const;
     void hide_transactions(const ConnectionId& to, ListTransactionsResponse& list) const;
     void hide_topics(const ConnectionId& to, DescribeGroupResponse& group) const;
     void hide_topics(const ConnectionId& to, JoinGroupResponse& joined) const;
+    void hide_topics(const ConnectionId& to, DescribeMembersResponse& group) const;
     bool sees_all_topics(const ConnectionId& from) const;
 
     const UserDirectory& users_;

@@ -163,8 +163,9 @@ void RequestDispatcher::serve(Now now, const ConnectionId& from, const Request& 
         },
         [&](const OneOf<GroupHeartbeatRequest, CommitOffsetsRequest, ListGroupsRequest, DescribeGroupRequest,
                         DeleteGroupRequest, JoinGroupRequest, SyncGroupRequest, ClassicHeartbeatRequest,
-                        LeaveGroupRequest, DeleteOffsetsRequest, InitTransactionsRequest, AddToTransactionRequest,
-                        EndTransactionRequest, ListTransactionsRequest, AbortTransactionRequest> auto&) {
+                        LeaveGroupRequest, DeleteOffsetsRequest, ConsumerHeartbeatRequest, DescribeMembersRequest,
+                        InitTransactionsRequest, AddToTransactionRequest, EndTransactionRequest,
+                        ListTransactionsRequest, AbortTransactionRequest> auto&) {
             if (admit_other(from, id)) to_.groups.on_request(now, from, request);
         },
         [&](const CreateTopicRequest& body) {

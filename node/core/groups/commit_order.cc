@@ -44,6 +44,19 @@ void CommitOrder::on_applied(std::uint64_t now_ms, const RequestStamp& stamp, co
     if (senders_.size() > max_senders_) forget_older_half();
 }
 
+Status CommitOrder::admit(std::uint64_t now_ms, const RequestStamp& stamp, const ConsumerHeartbeatRequest& request) {
+    if (!stamp.is_ordered()) return {};
+    const std::uint64_t sender = ~hash_of_names(request.group, request.member);
+    const auto known = senders_.find(sender);
+    if (!(known == senders_.end() ? SenderOrder(unknown_until_ms_) : known->second).admits(now_ms, stamp)) {
+        return {ErrorCode::out_of_order_sequence,
+                "a later heartbeat of this member may have superseded this one; send it again on a new connection"};
+    }
+    senders_.try_emplace(sender).first->second.on_applied(now_ms, stamp);
+    if (senders_.size() > max_senders_) forget_older_half();
+    return {};
+}
+
 void CommitOrder::forget_older_half() {
     std::vector<std::uint64_t> times_ms;
     times_ms.reserve(senders_.size());

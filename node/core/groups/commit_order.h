@@ -25,6 +25,9 @@ class CommitOrder {
     Status check(std::uint64_t now_ms, const RequestStamp& stamp, const CommitOffsetsRequest& request,
                  bool is_first) const;
     void on_applied(std::uint64_t now_ms, const RequestStamp& stamp, const CommitOffsetsRequest& request);
+    // Both steps for a heartbeat, since a late one would bring back an old subscription or report. A member's
+    // heartbeats have an order of their own.
+    Status admit(std::uint64_t now_ms, const RequestStamp& stamp, const ConsumerHeartbeatRequest& request);
 
   private:
     void forget_older_half();

@@ -5,6 +5,7 @@
 #include <iterator>
 #include <set>
 #include <span>
+#include <tuple>
 
 namespace sedge::node {
 namespace {
@@ -66,18 +67,40 @@ void balance(std::vector<Piece>& pieces) {
     }
 }
 
+// The first readers get one more. Static members are ordered by their names, so that a restart moves nothing.
+void deal_ranges(std::span<Piece> pieces, std::vector<Share*> readers) {
+    std::ranges::sort(readers, [](const Share* a, const Share* b) { return std::tie(a->member->instance, a) < std::tie(b->member->instance, b); });
+    auto next = pieces.begin();
+    for (std::size_t i = 0; i < readers.size(); ++i)
+        for (std::size_t left = (pieces.size() + readers.size() - 1 - i) / readers.size(); left > 0; --left) give(*next++, readers[i]);
+}
+
 void take_back_what_it_loses(Share& share) {
     GroupMember& member = *share.member;
     const std::size_t before = member.assigned.size();
     std::erase_if(member.assigned, [&](const auto& each) {
         if (share.wanted.contains(each.first)) return false;
-        member.letting_go.insert(each);
+        if (!member.is_paused()) member.letting_go.insert(each);
         return true;
     });
     share.is_news = member.assigned.size() != before;
 }
 
 }  // namespace
+
+void GroupMember::set_kafka(KafkaMember state) {
+    topics.clear();
+    std::ranges::set_union(state.names, state.patterns, std::back_inserter(topics));
+    kafka = std::move(state);
+}
+
+std::size_t GroupMembers::count_kafka_members() const {
+    return static_cast<std::size_t>(std::ranges::count_if(by_id, [](const auto& each) { return each.second.kafka.has_value(); }));
+}
+
+bool GroupMembers::has_ranges() const {
+    return std::ranges::any_of(by_id, [](const auto& each) { return each.second.kafka && each.second.kafka->wants_ranges; });
+}
 
 const GroupMember* GroupMembers::find(std::string_view id) const {
     const auto found = by_id.find(id);
@@ -140,6 +163,7 @@ void share_out(GroupMembers& members, const FindPartitions& find, const PatternM
         for (const auto& [partition, since] : member.assigned) owners.emplace(partition, &share);
     }
 
+    const bool has_ranges = members.has_ranges();
     std::vector<Piece> pieces;
     for (const auto& [topic, its_readers] : readers) {
         const auto found = find(topic);
@@ -149,8 +173,9 @@ void share_out(GroupMembers& members, const FindPartitions& find, const PatternM
             const bool keeps = owner != owners.end() && std::find(its_readers.begin(), its_readers.end(), owner->second) != its_readers.end();
             if (keeps) give(piece, owner->second);
         }
+        if (has_ranges && found) deal_ranges(std::span(pieces).last(found->partitions), its_readers);
     }
-    balance(pieces);
+    if (!has_ranges) balance(pieces);
     for (const Piece& piece : pieces) piece.reader->wanted.insert(piece.id);
 
     for (Share& share : shares) take_back_what_it_loses(share);

@@ -8,6 +8,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,6 +17,21 @@
 #include "schema/ids.h"
 
 namespace sedge::node {
+
+// What a member has in addition if it is one of Kafka's consumers; see kafka_member.h.
+struct KafkaMember {
+    std::string client_id{};
+    std::string client_host{};
+    std::set<std::string> names{};
+    std::set<std::string> patterns{};   // translated from `regex`
+    std::string regex{};
+    std::uint32_t rebalance_ms = 0;
+    bool wants_ranges = false;
+    bool is_paused = false;             // a static member between two processes
+    std::set<PartitionId> reported{};   // those of its partitions that its last report named
+
+    bool operator==(const KafkaMember&) const = default;
+};
 
 struct GroupMember {
     using Partitions = std::map<PartitionId, std::uint64_t>;  // with the epoch in which it was given each
@@ -28,6 +44,11 @@ struct GroupMember {
     std::string instance{};             // the name of a static member
     std::vector<std::string> former_ids{};  // the last few that the instance had; a late join with one of them is fenced
     std::uint64_t owner = 0;            // see member_owner.h; 0: anybody's
+    std::optional<KafkaMember> kafka{};
+
+    // Also sets `topics`.
+    void set_kafka(KafkaMember state);
+    bool is_paused() const { return kafka && kafka->is_paused; }
 
     // Has the member owned the partition ever since it acted on `asked_epoch`? If not, the commit is from before the partition was another
     // member's.
@@ -46,6 +67,9 @@ struct GroupMembers {
     const GroupMember* find(std::string_view id) const;
     // The id of the static member with this name; null if there is none.
     const std::string* holder_of(std::string_view instance) const;
+    std::size_t count_kafka_members() const;
+    // True if a member asks for Kafka's assignor "range". Topics with as many partitions and the same readers are then shared out alike.
+    bool has_ranges() const;
     bool operator==(const GroupMembers&) const = default;
 };
 

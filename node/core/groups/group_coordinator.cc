@@ -4,6 +4,7 @@
 
 #include "node/core/base/overloaded.h"
 #include "node/core/groups/group_views.h"
+#include "node/core/groups/kafka_member.h"
 #include "node/core/groups/subscriptions.h"
 #include "schema/topics/topic_pattern.h"
 
@@ -66,6 +67,7 @@ GroupCoordinator::Output GroupCoordinator::on_request(std::uint64_t now_ms, Aske
 Status GroupCoordinator::serve(std::uint64_t now_ms, const Asker& from, const RequestBody& request) {
     return std::visit(Overloaded{
         [&](const GroupHeartbeatRequest& body) { return heartbeat(now_ms, from, body); },
+        [&](const ConsumerHeartbeatRequest& body) { return kafka_heartbeat(now_ms, from, body); },
         [&](const CommitOffsetsRequest& body) {
             Status status = offsets_.commit(now_ms, from, body);
             if (status.ok() && body.is_classic) classic_.renew_session(now_ms, body.group, body.member);
@@ -75,12 +77,18 @@ Status GroupCoordinator::serve(std::uint64_t now_ms, const Asker& from, const Re
         [&](const JoinGroupRequest& body) { return classic_.join(now_ms, from, body); },
         [&](const SyncGroupRequest& body) { return classic_.sync(now_ms, from, body); },
         [&](const ClassicHeartbeatRequest& body) { return classic_.heartbeat(now_ms, from, body); },
-        [&](const LeaveGroupRequest& body) { return classic_.leave(now_ms, from, body); },
+        [&](const LeaveGroupRequest& body) { return leave_group(now_ms, from, body); },
         [&](const DeleteGroupRequest& body) { return remove(from, body); },
         [&](const DescribeGroupRequest& body) {
             if (!store_.has(body.group)) return unknown_group(body.group);
             store_.reply(from, describe_group(store_, store_.group(body.group)));
             return Status();
+        },
+        [&](const DescribeMembersRequest& body) {
+            if (!store_.has(body.group)) return unknown_group(body.group);
+            const ConsumerGroup& group = store_.group(body.group);
+            if (group.classic.exists()) return Status{ErrorCode::inconsistent_protocol, "the group is a classic one"};
+            return conclude({}, from, describe_members(store_, group.members));
         },
         [&](const ListGroupsRequest&) {
             store_.reply(from, list_groups(store_));
@@ -90,18 +98,23 @@ Status GroupCoordinator::serve(std::uint64_t now_ms, const Asker& from, const Re
     }, request);
 }
 
+Status GroupCoordinator::conclude(Status status, const Asker& from, ResponseBody body) {
+    if (status.ok()) store_.reply(from, std::move(body));
+    return status;
+}
+
 void GroupCoordinator::wake_for_parts() { wake_at(std::min({classic_.next_tick_ms(), expiry_.next_tick_ms(), eviction_.next_tick_ms(), watch_.next_tick_ms()})); }
 
 // --- Members ---
 
 Status GroupCoordinator::heartbeat(std::uint64_t now_ms, const Asker& from, const GroupHeartbeatRequest& request) {
     if (request.member.empty()) return {ErrorCode::bad_request, "field 'member' is empty: a member draws a name for itself when it joins"};
-    if (request.leave) return leave(now_ms, from, request);
+    if (request.leave) return conclude(remove_member(now_ms, request.group, request.member), from, GroupHeartbeatResponse{});
     const std::string name(request.group);
     const GroupMembers& before = store_.group(name).members;
     const GroupMember* known = before.find(request.member);
     if (known == nullptr && request.epoch != 0 && before.holder_of(request.instance) != nullptr) return instance_fenced(request.instance);
-    if (known == nullptr ? request.epoch != 0 : request.epoch > known->epoch) return unknown_group_member(name);
+    if (known == nullptr ? request.epoch != 0 : request.epoch > known->epoch || known->kafka) return unknown_group_member(name);
     if (known == nullptr) {
         wake_at(now_ms);  // then more may join
         if (Status status = join(name, request, from.from.stamp.user); !status.ok()) return status;
@@ -136,9 +149,7 @@ Status GroupCoordinator::join(const std::string& name, const GroupHeartbeatReque
     if (Status status = check_join(request); !status.ok()) return status;
     GroupMembers members = store_.group(name).members;
     if (const std::string* holder = members.holder_of(request.instance)) return replace_static(name, *holder, request, owner);
-    if (Status status = eviction_.admit(name); !status.ok()) return status;
-    if (!store_.admits(LimitId::group_members, store_.limits().members, store_.usage().members, 1, &ConsumerGroup::member_count))
-        return store_.reject_at(LimitId::group_members);
+    if (Status status = admit_member(name); !status.ok()) return status;
     if (members.by_id.size() >= limits::kMaxGroupMembers)
         return {ErrorCode::busy, "group '" + name + "' has " + std::to_string(limits::kMaxGroupMembers) + " members already"};
     GroupMember member;
@@ -148,6 +159,13 @@ Status GroupCoordinator::join(const std::string& name, const GroupHeartbeatReque
     member.owner = owner;
     members.by_id.emplace(request.member, std::move(member));
     return change_members(name, std::move(members));
+}
+
+Status GroupCoordinator::admit_member(const std::string& name) {
+    if (Status status = eviction_.admit(name); !status.ok()) return status;
+    if (!store_.admits(LimitId::group_members, store_.limits().members, store_.usage().members, 1, &ConsumerGroup::member_count))
+        return store_.reject_at(LimitId::group_members);
+    return {};
 }
 
 Status GroupCoordinator::check_join(const GroupHeartbeatRequest& request) const {
@@ -174,6 +192,7 @@ Status GroupCoordinator::replace_static(const std::string& name, const std::stri
     member.epoch = ++members.epoch;
     member.session_ms = request.session_ms;
     member.topics = sorted(*request.topics);
+    member.kafka.reset();
     member.letting_go.clear();
     member.owner = owner;
     members.by_id.emplace(request.member, std::move(member));
@@ -183,13 +202,13 @@ Status GroupCoordinator::replace_static(const std::string& name, const std::stri
     return {};
 }
 
-Status GroupCoordinator::leave(std::uint64_t now_ms, const Asker& from, const GroupHeartbeatRequest& request) {
-    const std::string name(request.group);
-    const auto session = sessions_.find({name, std::string(request.member)});
+Status GroupCoordinator::remove_member(std::uint64_t now_ms, std::string_view group, std::string_view member) {
+    const std::string name(group);
+    const auto session = sessions_.find({name, std::string(member)});
     if (session != sessions_.end()) {
         const bool is_later = shared_since_tick_ >= kSharedPerTick;  // the next tick puts out all of these together
         GroupMembers members = store_.group(name).members;
-        members.by_id.erase(members.by_id.find(request.member));
+        members.by_id.erase(session->first.second);
         if (Status status = is_later ? Status() : change_members(name, std::move(members)); !status.ok()) return status;
         if (session->second.waiting) store_.reply(std::exchange(session->second.waiting, std::nullopt)->from, GroupHeartbeatResponse{});
         session->second.ends_ms = now_ms;
@@ -198,9 +217,85 @@ Status GroupCoordinator::leave(std::uint64_t now_ms, const Asker& from, const Gr
         else
             sessions_.erase(session);
     }
-    store_.reply(from, GroupHeartbeatResponse{});
     return {};
 }
+
+// --- Kafka's consumers ---
+
+Status GroupCoordinator::kafka_heartbeat(std::uint64_t now_ms, const Asker& from, const ConsumerHeartbeatRequest& request) {
+    if (Status status = check_consumer_heartbeat(store_.group(request.group), request); !status.ok()) return status;
+    const GroupMember* known = store_.group(request.group).members.find(request.member);
+    if (request.will_return && request.leave && known != nullptr && known->is_paused())  // a repetition must not renew the session
+        return conclude({}, from, ConsumerHeartbeatResponse{});
+    if (request.leave && (!request.will_return || known == nullptr || known->instance.empty()))
+        return conclude(remove_member(now_ms, request.group, request.member), from, ConsumerHeartbeatResponse{});
+    Status status = known == nullptr ? kafka_join(request, from.from.stamp.user) : kafka_update(now_ms, request);
+    if (shared_since_tick_ > 0) wake_at(now_ms);
+    if (!status.ok()) return status;  // the member repeats what it has reported
+
+    const GroupMember& member = *store_.group(request.group).members.find(request.member);
+    Session& session = sessions_[{std::string(request.group), std::string(request.member)}];
+    session.ends_ms = now_ms + member.session_ms;
+    wake_at(session.ends_ms);
+    session.revoking_since_ms = member.letting_go.empty() ? std::nullopt : std::optional(session.revoking_since_ms.value_or(now_ms));
+    return conclude({}, from, request.leave ? ConsumerHeartbeatResponse{} : consumer_assignment(store_, request.group, request.member));
+}
+
+// A static member takes the place and the partitions of its paused predecessor.
+Status GroupCoordinator::kafka_join(const ConsumerHeartbeatRequest& request, std::uint64_t owner) {
+    if (shared_since_tick_ >= kSharedPerTick) return {ErrorCode::busy, "too many members join at once; try again"};
+    const std::string name(request.group);
+    GroupMembers members = store_.group(name).members;
+    GroupMember member;
+    std::string predecessor;
+    if (const std::string* holder = members.holder_of(request.instance)) {
+        predecessor = *holder;
+        member = std::move(members.by_id.extract(predecessor).mapped());
+    } else if (members.by_id.size() >= limits::kMaxGroupMembers) {
+        return {ErrorCode::invalid_config, "group '" + name + "' has " + std::to_string(limits::kMaxGroupMembers) + " members already"};
+    } else if (Status status = admit_member(name); !status.ok()) {
+        return status;
+    }
+    member.owner = owner;
+    members.by_id.emplace(request.member, after_heartbeat(std::move(member), request, 0));
+    Status status = change_members(name, std::move(members));
+    if (status.ok()) sessions_.erase({name, predecessor});
+    return status;
+}
+
+// Only a heartbeat checks the deadline of a revocation. A member that sends none loses its session.
+Status GroupCoordinator::kafka_update(std::uint64_t now_ms, const ConsumerHeartbeatRequest& request) {
+    const std::string name(request.group), id(request.member);
+    const GroupMember& before = *store_.group(name).members.find(id);
+    Session& session = sessions_.at({name, id});
+    const std::uint64_t revoking_ms = now_ms - session.revoking_since_ms.value_or(now_ms);
+    GroupMember member = after_heartbeat(before, request, revoking_ms);
+    const bool has_let_go = member.letting_go.size() < before.letting_go.size();
+    if (!has_let_go && is_revocation_overdue(member, revoking_ms)) {
+        const Status status = remove_member(now_ms, name, id);
+        return status.ok() ? revocation_overdue(name, revoking_ms) : status;
+    }
+    if (member == before) return {};
+    if (shared_since_tick_ >= kSharedPerTick) return {ErrorCode::busy, "too many members change at once; try again"};
+    GroupMembers members = store_.group(name).members;
+    members.by_id.at(id) = std::move(member);
+    Status status = change_members(name, std::move(members));
+    if (status.ok() && has_let_go) session.revoking_since_ms.reset();
+    return status;
+}
+
+// Kafka's tools remove consumers of either protocol with this request.
+Status GroupCoordinator::leave_group(std::uint64_t now_ms, const Asker& from, const LeaveGroupRequest& request) {
+    const GroupMembers& members = store_.group(request.group).members;
+    const std::string* holder = members.holder_of(request.instance);
+    const std::string id = holder != nullptr ? *holder : std::string(request.member);
+    const GroupMember* member = members.find(id);
+    if (member == nullptr || !member->kafka) return classic_.leave(now_ms, from, request);
+    if (!request.member.empty() && request.member != id) return instance_fenced(request.instance);
+    return conclude(remove_member(now_ms, request.group, id), from, CommitOffsetsResponse{});
+}
+
+// --- Sharing out ---
 
 std::size_t GroupCoordinator::room_wanted(const GroupMembers& members) const {
     std::set<std::string_view> topics;
@@ -262,11 +357,15 @@ Status GroupCoordinator::change_members(const std::string& name, GroupMembers me
     std::optional<Buffer> shared = share_all(name, members);
     if (!shared) {
         const auto group = groups().find(name);
-        Buffer as_asked = encode_members_record(members);
+        const Buffer as_asked = encode_members_record(members);
         const bool gives_back = group != groups().end() && as_asked.size() <= encode_members_record(group->second.members).size();
         if (!gives_back) return store_.reject_at(LimitId::group_partitions);
         shared = share_what_it_has(name, members);
-        if (!shared) shared = std::move(as_asked);
+        if (!shared) {
+            for (auto& [id, member] : members.by_id)
+                if (member.epoch == 0) member.epoch = ++members.epoch;  // as share_out() would have done
+            shared = encode_members_record(members);
+        }
     }
     if (shared->size() > store_.room().record_bytes) return store_.room().refusal;
     store_members(name, std::move(*shared));

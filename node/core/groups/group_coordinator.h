@@ -96,6 +96,7 @@ class GroupCoordinator {
     struct Session {
         std::uint64_t ends_ms = 0;
         std::optional<Waiting> waiting;
+        std::optional<std::uint64_t> revoking_since_ms;  // of a Kafka member: when it was first sent its pending revocation
     };
     using SessionKey = std::pair<std::string, std::string>;  // group, member
 
@@ -104,7 +105,14 @@ class GroupCoordinator {
     Status join(const std::string& group, const GroupHeartbeatRequest& request, std::uint64_t owner);
     Status check_join(const GroupHeartbeatRequest& request) const;
     Status replace_static(const std::string& group, const std::string& old_id, const GroupHeartbeatRequest& request, std::uint64_t owner);
-    Status leave(std::uint64_t now_ms, const Asker& from, const GroupHeartbeatRequest& request);
+    Status admit_member(const std::string& group);
+    Status remove_member(std::uint64_t now_ms, std::string_view group, std::string_view member);
+    Status kafka_heartbeat(std::uint64_t now_ms, const Asker& from, const ConsumerHeartbeatRequest& request);
+    Status kafka_join(const ConsumerHeartbeatRequest& request, std::uint64_t owner);
+    Status kafka_update(std::uint64_t now_ms, const ConsumerHeartbeatRequest& request);
+    Status leave_group(std::uint64_t now_ms, const Asker& from, const LeaveGroupRequest& request);
+    // Responds with `body` if `status` is ok, and returns `status`.
+    Status conclude(Status status, const Asker& from, ResponseBody body);
     Status remove(const Asker& from, const DeleteGroupRequest& request);
 
     // Shares out anew, stores what has changed, and tells the members who wait. An error: nothing has changed. Who only gives something back

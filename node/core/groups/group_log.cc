@@ -53,6 +53,7 @@ void hide_kafka_epochs(ResponseBody& response) {
 // A heartbeat that changes nothing tells a member only of its own commits.
 bool may_reveal_commits(const RequestBody& request) {
     return !std::holds_alternative<GroupHeartbeatRequest>(request) &&
+           !std::holds_alternative<ConsumerHeartbeatRequest>(request) &&
            !std::holds_alternative<ClassicHeartbeatRequest>(request) &&
            !std::holds_alternative<CommitOffsetsRequest>(request);
 }
@@ -139,7 +140,7 @@ bool GroupLog::load(Now now, Topic& topic) {
                                                                       transaction_events_, transaction_limits);
         note_leadership(now);
         term_.commits =
-            CommitOrder(leadership_.others_until_ms, 2 * (options_.max_group_members + options_.max_group_offsets));
+            CommitOrder(leadership_.others_until_ms, 2 * (2 * options_.max_group_members + options_.max_group_offsets));
         term_.log = log.id;
         term_.epoch = appender_.append_epoch(log);
         term_.loaded_to = log.start;
@@ -232,6 +233,10 @@ void GroupLog::on_request(Now now, Topic& topic, const ConnectionId& from, const
         return store_commit(now, topic, from.stamp, policy,
                             commit_in_order(now, asker, request.body, std::move(capacity)));
     }
+    if (const auto* beat = std::get_if<ConsumerHeartbeatRequest>(&request.body)) {
+        if (Status status = term_.commits.admit(now.monotonic_ms, from.stamp, *beat); !status.ok())
+            return responder_.reject(from, request.correlation_id, std::move(status));
+    }
     GroupCoordinator::Output output =
         term_.coordinator->on_request(now.monotonic_ms, asker, request.body, std::move(capacity));
     if (const auto* describe = std::get_if<DescribeGroupRequest>(&request.body))
@@ -283,7 +288,7 @@ SyncPolicy GroupLog::policy_of(const CommitOffsetsRequest& commit) const {
     return policy;
 }
 
-// The coordinator does not know the partitions of a Kafka member, so all of its topics' partitions count.
+// The coordinator does not know the partitions of a classic member, so all of its topics' partitions count.
 bool GroupLog::has_caught_up(const CommitOffsetsRequest& commit) const {
     const ConsumerGroup new_group;
     const auto found = term_.coordinator->groups().find(commit.group);

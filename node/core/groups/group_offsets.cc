@@ -54,22 +54,28 @@ Buffer GroupOffsets::Changes::encode() const {
 template <class Request>
 Status GroupOffsets::check_commit(const Request& request) const {
     const ConsumerGroup& group = store_.group(request.group);
-    const GroupMember* member = nullptr;
-    if (request.is_classic) {
-        if (request.member.empty() && !group.members.by_id.empty()) return group_in_use(request.group);
-        Status status = check_classic_committer(group.classic, request.member, request.instance, request.epoch,
-                                                std::is_same_v<Request, TransactionOffsets>);
+    constexpr bool kIsTransactional = std::is_same_v<Request, TransactionOffsets>;
+    const GroupMember* member = group.members.find(request.member);
+    if (request.is_classic && member != nullptr && member->kafka) {
+        if (member->is_paused() || request.epoch > member->epoch) return unknown_group_member(request.group);
+        // As in Kafka, where programs commit all that they have ever read. A transaction would repeat another's work.
+        if (request.epoch == member->epoch && !kIsTransactional) member = nullptr;
+    } else if (request.is_classic) {
+        const std::size_t tolerant = kIsTransactional ? group.members.count_kafka_members() : 0;
+        if (request.member.empty() && group.members.by_id.size() > tolerant) return group_in_use(request.group);
+        Status status =
+            check_classic_committer(group.classic, request.member, request.instance, request.epoch, kIsTransactional);
         if (!status.ok()) return status;
     } else if (request.member.empty()) {
         if (group.member_count() > 0) return group_in_use(request.group);
     } else {
-        member = group.members.find(request.member);
         if (member == nullptr && group.members.holder_of(request.instance) != nullptr)
             return instance_fenced(request.instance);
         if (member == nullptr) return unknown_group_member(request.group);
     }
     for (const GroupOffset& each : request.offsets) {
         const auto topic = store_.find_topic(each.topic);
+        if (request.is_classic && !topic) return check_partition(each);
         if (member != nullptr && !member->may_commit({topic ? topic->topic : TopicId{}, each.partition}, request.epoch))
             return offset_not_assigned(each);
         if (Status status = check_partition(each); !status.ok()) return status;

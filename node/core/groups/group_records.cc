@@ -25,6 +25,7 @@ enum class Kind : std::uint8_t {
 constexpr std::uint32_t kMemberFields = 6;
 constexpr std::uint32_t kStaticMemberFields = 8;
 constexpr std::uint32_t kOwnedMemberFields = 9;
+constexpr std::uint32_t kKafkaMemberFields = 18;  // from feature level 4 on
 
 void write_partitions(MsgpackWriter& writer, const GroupMember::Partitions& partitions) {
     writer.array(static_cast<std::uint32_t>(partitions.size()));
@@ -59,6 +60,58 @@ bool read_topics(MsgpackReader& reader, std::vector<std::string>& topics) {
     return true;
 }
 
+// The report is a flag for each of the member's partitions, so that it never makes the record grow.
+void write_kafka_member(MsgpackWriter& writer, const GroupMember& member, const KafkaMember& kafka) {
+    for (const std::string* text : {&kafka.client_id, &kafka.client_host, &kafka.regex}) writer.str(*text);
+    for (const std::set<std::string>* list : {&kafka.names, &kafka.patterns}) {
+        writer.array(static_cast<std::uint32_t>(list->size()));
+        for (const std::string& each : *list) writer.str(each);
+    }
+    writer.uint(kafka.rebalance_ms);
+    writer.boolean(kafka.wants_ranges);
+    writer.boolean(kafka.is_paused);
+    writer.array(static_cast<std::uint32_t>(member.assigned.size() + member.letting_go.size()));
+    for (const GroupMember::Partitions* held : {&member.assigned, &member.letting_go})
+        for (const auto& [id, since] : *held) writer.boolean(kafka.reported.contains(id));
+}
+
+bool read_kafka_member(MsgpackReader& reader, GroupMember& member) {
+    KafkaMember kafka;
+    std::string_view text;
+    for (std::string* field : {&kafka.client_id, &kafka.client_host, &kafka.regex}) {
+        if (!reader.read_str(text)) return false;
+        *field = text;
+    }
+    for (std::set<std::string>* list : {&kafka.names, &kafka.patterns}) {
+        std::uint32_t size = 0;
+        if (!reader.read_array(size)) return false;
+        for (; size > 0 && reader.read_str(text); --size) list->emplace(text);
+        if (size > 0) return false;
+    }
+    const auto rebalance_ms = reader.uint();
+    const auto wants_ranges = reader.boolean();
+    const auto is_paused = reader.boolean();
+    if (!rebalance_ms || *rebalance_ms > UINT32_MAX || !wants_ranges || !is_paused || reader.array() != member.assigned.size() + member.letting_go.size())
+        return false;
+    kafka.rebalance_ms = static_cast<std::uint32_t>(*rebalance_ms);
+    kafka.wants_ranges = *wants_ranges;
+    kafka.is_paused = *is_paused;
+    for (const GroupMember::Partitions* held : {&member.assigned, &member.letting_go}) {
+        for (const auto& [id, since] : *held) {
+            const auto is_reported = reader.boolean();
+            if (!is_reported) return false;
+            if (*is_reported) kafka.reported.insert(id);
+        }
+    }
+    member.set_kafka(std::move(kafka));
+    return true;
+}
+
+std::uint32_t stored_fields_of(const GroupMember& member) {
+    if (member.kafka) return kKafkaMemberFields;
+    return member.owner != 0 ? kOwnedMemberFields : member.instance.empty() ? kMemberFields : kStaticMemberFields;
+}
+
 // Reads what follows the first kMemberFields.
 bool read_instance(MsgpackReader& reader, std::uint32_t fields, GroupMember& member) {
     if (fields < kStaticMemberFields) return reader.skip(fields - kMemberFields);
@@ -66,6 +119,8 @@ bool read_instance(MsgpackReader& reader, std::uint32_t fields, GroupMember& mem
     if (!instance || !read_topics(reader, member.former_ids)) return false;
     member.instance = *instance;
     if (instance->empty()) member.former_ids.clear();
+    if (fields >= kKafkaMemberFields)
+        return reader.read_uint(member.owner) && read_kafka_member(reader, member) && reader.skip(fields - kKafkaMemberFields);
     return fields == kStaticMemberFields || (reader.read_uint(member.owner) && reader.skip(fields - kOwnedMemberFields));
 }
 
@@ -144,7 +199,7 @@ void note_assigned_topics(ConsumerGroup& group) {
             for (const auto& [partition, since] : *held) count_partition(assigned, partition);
     std::erase_if(group.first_partitions,
                   [&](const auto& each) { return !assigned.contains(each.first) && !group.has_commits_in(each.first); });
-    group.first_partitions.merge(assigned);
+    if (group.members.count_kafka_members() == 0) group.first_partitions.merge(assigned);  // those choose their start by themselves
 }
 
 void set_members(ConsumerGroup& group, GroupMembers members) {
@@ -181,19 +236,22 @@ Buffer encode_members_record(const GroupMembers& members) {
     writer.uint(members.epoch);
     writer.array(static_cast<std::uint32_t>(members.by_id.size()));
     for (const auto& [id, member] : members.by_id) {
-        writer.array(member.owner != 0 ? kOwnedMemberFields : member.instance.empty() ? kMemberFields : kStaticMemberFields);
+        const std::uint32_t fields = stored_fields_of(member);
+        writer.array(fields);
         writer.str(id);
         writer.uint(member.epoch);
         writer.uint(member.session_ms);
-        writer.array(static_cast<std::uint32_t>(member.topics.size()));
-        for (const std::string& topic : member.topics) writer.str(topic);
+        const auto topics = std::span(member.topics).first(member.kafka ? 0 : member.topics.size());  // see set_kafka()
+        writer.array(static_cast<std::uint32_t>(topics.size()));
+        for (const std::string& topic : topics) writer.str(topic);
         write_partitions(writer, member.assigned);
         write_partitions(writer, member.letting_go);
-        if (member.instance.empty() && member.owner == 0) continue;
+        if (fields == kMemberFields) continue;
         writer.str(member.instance);
         writer.array(static_cast<std::uint32_t>(member.former_ids.size()));
         for (const std::string& former : member.former_ids) writer.str(former);
-        if (member.owner != 0) writer.uint(member.owner);
+        if (fields >= kOwnedMemberFields) writer.uint(member.owner);
+        if (member.kafka) write_kafka_member(writer, member, *member.kafka);
     }
     return out;
 }

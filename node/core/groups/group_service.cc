@@ -13,7 +13,8 @@ namespace {
 // heard of the topic yet.
 bool needs_groups_topic(const RequestBody& body) {
     return std::holds_alternative<GroupHeartbeatRequest>(body) || std::holds_alternative<CommitOffsetsRequest>(body) ||
-           std::holds_alternative<JoinGroupRequest>(body) || std::holds_alternative<InitTransactionsRequest>(body) ||
+           std::holds_alternative<JoinGroupRequest>(body) || std::holds_alternative<ConsumerHeartbeatRequest>(body) ||
+           std::holds_alternative<InitTransactionsRequest>(body) ||
            std::holds_alternative<AddToTransactionRequest>(body) || std::holds_alternative<EndTransactionRequest>(body);
 }
 
@@ -40,6 +41,12 @@ void GroupService::on_request(Now now, const ConnectionId& from, const Request& 
         return reject({ErrorCode::busy, "too many answers about groups wait for the replicas; try again"});
     if (std::holds_alternative<InitTransactionsRequest>(request.body)) {
         if (Status status = log_.check_new_forms(); !status.ok()) return reject(std::move(status));
+    }
+    if (std::holds_alternative<ConsumerHeartbeatRequest>(request.body) && cluster_.feature_level() < kFeatureLevel4) {
+        if (lowest_feature_level(cluster_.members()) >= kFeatureLevel4)
+            return reject({ErrorCode::busy, "the mesh is about to raise its feature level; try again"});
+        return reject(
+            {ErrorCode::unknown_api, "a node of the mesh is too old for this request; upgrade all nodes first"});
     }
     Topic* topic = catalogue_.find(kGroupsTopic);
     if (topic == nullptr) {

@@ -34,8 +34,11 @@ Buffer next_snapshot_part(const GroupStore& store, const ConsumerGroup& group, G
             return group.members.by_id.empty() ? Buffer() : encode_members_record(group.members);
         case Part::offsets: {
             Buffer value = next_snapshot_offsets(group, store.limits().record_bytes / 4, cursor.next_offset);
-            if (value.empty()) cursor.part = Part::classic;
-            return value;
+            if (!value.empty()) return value;
+            cursor.part = Part::classic;
+            // Kafka's consumers return under their old ids, so the epochs must go on rising after the last has left.
+            const bool has_only_epoch = group.members.by_id.empty() && group.members.epoch != 0;
+            return has_only_epoch ? encode_members_record(group.members) : Buffer();
         }
         case Part::classic:
             cursor.part = Part::idle;

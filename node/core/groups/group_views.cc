@@ -1,5 +1,6 @@
 #include "node/core/groups/group_views.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "node/core/access/consumer_protocol.h"
@@ -38,6 +39,22 @@ std::vector<CommittedOffset> describe_offsets(const GroupStore& store, const Con
     return described;
 }
 
+std::vector<MemberPartitions> partitions_by_topic(const GroupMember::Partitions& partitions) {
+    std::vector<MemberPartitions> topics;
+    for (const auto& [id, since] : partitions) {
+        if (topics.empty() || topics.back().topic_id != id.topic) topics.push_back({id.topic});
+        topics.back().partitions.push_back(id.partition);
+    }
+    return topics;
+}
+
+std::vector<MemberPartitions> describe_partitions(const GroupStore& store, const GroupMember::Partitions& partitions) {
+    std::vector<MemberPartitions> topics = partitions_by_topic(partitions);
+    for (MemberPartitions& each : topics) each.topic = store.topic_name({each.topic_id, {}});
+    std::erase_if(topics, [](const MemberPartitions& each) { return each.topic.empty(); });
+    return topics;
+}
+
 }  // namespace
 
 ListGroupsResponse list_groups(const GroupStore& store) {
@@ -59,6 +76,33 @@ DescribeGroupResponse describe_group(const GroupStore& store, const ConsumerGrou
     for (const auto& [id, member] : group.classic.members)
         response.members.push_back(describe_classic_member(group.classic, id, member));
     return response;
+}
+
+DescribeMembersResponse describe_members(const GroupStore& store, const GroupMembers& members) {
+    DescribeMembersResponse response{members.epoch, {}, members.has_ranges()};
+    for (const auto& [id, member] : members.by_id) {
+        MemberDescription& out = response.members.emplace_back(MemberDescription{
+            id, member.instance, member.epoch, member.topics, describe_partitions(store, member.assigned),
+            describe_partitions(store, member.letting_go)});
+        const std::optional<KafkaMember>& kafka = member.kafka;
+        if (!kafka) continue;
+        out.topics.assign(kafka->names.begin(), kafka->names.end());
+        out.regex = kafka->regex;
+        out.client_id = kafka->client_id;
+        out.client_host = kafka->client_host;
+        out.is_paused = kafka->is_paused;
+    }
+    return response;
+}
+
+ConsumerHeartbeatResponse consumer_assignment(const GroupStore& store, std::string_view group,
+                                              std::string_view member) {
+    const GroupMembers& members = store.group(group).members;
+    const GroupMember& found = *members.find(member);
+    const bool is_rebalancing =
+        std::ranges::any_of(members.by_id, [](const auto& each) { return !each.second.letting_go.empty(); });
+    return {found.epoch, partitions_by_topic(found.assigned), is_rebalancing, std::string(group), std::string(member),
+            found.topics};
 }
 
 }  // namespace sedge::node

@@ -7,5 +7,8 @@ namespace sedge::node {
 
 ListGroupsResponse list_groups(const GroupStore& store);
 DescribeGroupResponse describe_group(const GroupStore& store, const ConsumerGroup& group);
+DescribeMembersResponse describe_members(const GroupStore& store, const GroupMembers& members);
+// The member must exist.
+ConsumerHeartbeatResponse consumer_assignment(const GroupStore& store, std::string_view group, std::string_view member);
 
 }  // namespace sedge::node

@@ -28,10 +28,11 @@ bool is_other_member(const ConsumerGroup& group, const std::string& id, std::str
 
 Status MemberFilters::admit(const ConsumerGroups& groups, const RequestStamp& stamp, const RequestBody& request) {
     const auto* heartbeat = std::get_if<GroupHeartbeatRequest>(&request);
-    const bool is_classic = std::holds_alternative<JoinGroupRequest>(request) ||
-                            std::holds_alternative<SyncGroupRequest>(request) ||
-                            std::holds_alternative<ClassicHeartbeatRequest>(request);
-    if (!is_classic && (heartbeat == nullptr || heartbeat->leave)) return {};
+    const auto* consumer = std::get_if<ConsumerHeartbeatRequest>(&request);
+    const bool is_kafka =
+        (consumer != nullptr && !consumer->leave) || std::holds_alternative<JoinGroupRequest>(request) ||
+        std::holds_alternative<SyncGroupRequest>(request) || std::holds_alternative<ClassicHeartbeatRequest>(request);
+    if (!is_kafka && (heartbeat == nullptr || heartbeat->leave)) return {};
     const NamedMember named = members_named_by(request).front();
     const std::uint64_t view = stamp.view ^ (heartbeat == nullptr ? 0 : hash_of_filter(heartbeat->filter));
     if (by_group_.size() >= sweep_at_) forget_empty_groups(groups);

@@ -27,6 +27,8 @@ std::optional<ForwardedAccess> ForwardedAccess::of(const RequestBody& request) {
         return access;
     }
     if (std::holds_alternative<ListGroupsRequest>(request) || std::holds_alternative<DescribeGroupRequest>(request) ||
+        std::holds_alternative<DescribeMembersRequest>(request) ||
+        std::holds_alternative<ConsumerHeartbeatRequest>(request) ||
         std::holds_alternative<ListTransactionsRequest>(request) ||
         std::holds_alternative<AbortTransactionRequest>(request)) {
         return ForwardedAccess(Kind::group_query, request);

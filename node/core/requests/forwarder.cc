@@ -26,22 +26,23 @@ bool is_idempotent_batch(const Request& request, const std::vector<SharedBytes>&
 ForwardFence::Deadline deadline_for(const RequestStamp& stamp, const Request& request,
                                     const std::vector<SharedBytes>& frames) {
     using Deadline = ForwardFence::Deadline;
-    return std::visit(Overloaded{
-                          [&](const ProduceRequest& produce) {
-                              if (produce.acks == Acks::none) return Deadline::none;
-                              const bool may_be_late = stamp.expires_ms == 0 && is_idempotent_batch(request, frames);
-                              return may_be_late ? Deadline::patient : Deadline::soon;
-                          },
-                          // A stamp travels only with a deadline.
-                          [&](const OneOf<FetchRequest, FetchManyRequest, ListOffsetsRequest, OriginCursorsRequest,
-                                          OriginHistoryRequest, ListGroupsRequest, DescribeGroupRequest,
-                                          ListTransactionsRequest, ClassicHeartbeatRequest, DiagnosticsRequest> auto&) {
-                              const bool has_stamp = stamp.is_ordered() || stamp.user != 0 || stamp.fence.is_set();
-                              return has_stamp ? Deadline::patient : Deadline::none;
-                          },
-                          [](const auto&) { return Deadline::soon; },
-                      },
-                      request.body);
+    return std::visit(
+        Overloaded{
+            [&](const ProduceRequest& produce) {
+                if (produce.acks == Acks::none) return Deadline::none;
+                const bool may_be_late = stamp.expires_ms == 0 && is_idempotent_batch(request, frames);
+                return may_be_late ? Deadline::patient : Deadline::soon;
+            },
+            // A stamp travels only with a deadline.
+            [&](const OneOf<FetchRequest, FetchManyRequest, ListOffsetsRequest, OriginCursorsRequest,
+                            OriginHistoryRequest, ListGroupsRequest, DescribeGroupRequest, DescribeMembersRequest,
+                            ListTransactionsRequest, ClassicHeartbeatRequest, DiagnosticsRequest> auto&) {
+                const bool has_stamp = stamp.is_ordered() || stamp.user != 0 || stamp.fence.is_set();
+                return has_stamp ? Deadline::patient : Deadline::none;
+            },
+            [](const auto&) { return Deadline::soon; },
+        },
+        request.body);
 }
 
 }  // namespace

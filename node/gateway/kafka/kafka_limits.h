@@ -43,4 +43,12 @@ inline constexpr std::size_t kMaxAdminEntries = 10'000;     // topics or other r
 inline constexpr std::size_t kMaxCreatedByMetadata = 100;
 inline constexpr std::size_t kMaxDescribedBytes = 8U << 20;  // of the members in one DescribeGroups response
 
+// Under the consumer protocol the broker chooses these times. The session is Kafka's default.
+inline constexpr std::uint32_t kConsumerSessionMs = 45'000;
+inline constexpr std::uint32_t kHeartbeatIntervalMs = 3'000;
+inline constexpr std::uint32_t kRebalancingIntervalMs = 500;  // while a partition of the group changes hands
+inline constexpr std::size_t kMaxRegexBytes = 4'096;
+inline constexpr std::size_t kMaxRegexDepth = 16;
+inline constexpr std::size_t kMaxRegexPatterns = 64;
+
 }  // namespace sedge::gateway::kafka_limits

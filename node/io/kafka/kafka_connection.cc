@@ -157,6 +157,8 @@ std::uint64_t KafkaConnection::random_number() { return random_bits(); }
 
 bool KafkaConnection::is_mesh_upgraded() { return kafka_.port().feature_level() >= kFeatureLevel3; }
 
+bool KafkaConnection::has_consumer_protocol() { return kafka_.port().feature_level() >= kFeatureLevel4; }
+
 void KafkaConnection::on_refusal(KafkaRefusal reason, std::string_view detail) {
     kafka_.report().on_refusal(reason, stream().address(), detail);
 }

@@ -43,6 +43,8 @@ inline void write_sample(KafkaWriter& out, const Layout& layout) {
                                            : name == "type" || name == "count" ? 2
                                            : is_one                            ? 1
                                                                                : 0);
+        } else if (name == "regex" || name == "assignor") {
+            out.text(BytesField(field), name == "regex" ? "^(?:a|b[0-2])\\.x?.*$" : "uniform");
         } else if (name == "records") {
             out.bytes(BytesField(field), kafka_sample_batch());
         } else if (field.type != FieldLayout::Type::uuid) {
@@ -89,6 +91,10 @@ inline ResponseBody plausible_reply(const RequestBody& request) {
     if (api == "fetch") return FetchResponse{};
     if (api == "list_groups") return ListGroupsResponse{{{"g", 1}}};
     if (api == "describe_group") return DescribeGroupResponse{{{"m", {name}, {{name, {}}}}}, {{name, {}, {1}}}};
+    if (api == "consumer_heartbeat") return ConsumerHeartbeatResponse{3, {{{}, {PartitionIndex{2}}}}};
+    if (api == "describe_members")
+        return DescribeMembersResponse{
+            3, {{"m", "", 3, {name}, {{{}, {PartitionIndex{2}}, name}}, {{{}, {PartitionIndex{1}}, name}}}}};
     if (api == "delete_group") return DeleteGroupResponse{};
     if (api == "join_group") return JoinGroupResponse{"m", false, 1, "consumer", "range", "m", {{"m"}}};
     if (api == "sync_group") return SyncGroupResponse{"consumer"};
@@ -156,6 +162,7 @@ struct KafkaRig final : KafkaEnvironment {
         on_token = std::move(done);
     }
     std::uint64_t random_number() override { return 4; }
+    bool has_consumer_protocol() override { return has_level_4; }
     bool is_mesh_upgraded() override { return is_upgraded; }
     void on_request() override {}
     void on_refusal(KafkaRefusal reason, std::string_view) override { refusals.push_back(reason); }
@@ -182,6 +189,7 @@ struct KafkaRig final : KafkaEnvironment {
     bool is_reading = true;
     bool is_memory_free = true;
     bool is_upgraded = true;
+    bool has_level_4 = false;
 };
 
 inline KafkaRig::Node failing_with(ErrorCode code) {

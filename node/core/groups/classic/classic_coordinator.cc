@@ -60,6 +60,10 @@ Status ClassicCoordinator::join(std::uint64_t now_ms, const GroupAsker& from, co
 Status ClassicCoordinator::check_join(const JoinGroupRequest& request) const {
     if (!store_.room().new_forms.ok()) return store_.room().new_forms;
     if (Status status = check_join_fields(request); !status.ok()) return status;
+    if (store_.group(request.group).members.count_kafka_members() > 0)
+        return {ErrorCode::busy,
+                "group '" + printable(request.group) +
+                    "' has members with group.protocol=consumer; this consumer waits until the last of them has left"};
     if (!store_.group(request.group).members.by_id.empty())
         return {ErrorCode::inconsistent_protocol, "group '" + std::string(request.group) +
                                                       "' has members that use Sedge's own protocol; stop them first"};

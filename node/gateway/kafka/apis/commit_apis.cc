@@ -13,7 +13,7 @@
 namespace sedge::gateway::kafka {
 namespace {
 
-constexpr int kFirstFetchOfGroups = 8;
+constexpr int kFirstFetchOfGroups = 8, kFirstCommitWithMemberEpoch = 9;
 
 bool names_legal_group(const KafkaCall& call) { return check_free_name(call.request().text("group"), "group").ok(); }
 
@@ -35,6 +35,10 @@ RequestBody commit_request(const KafkaCall& call, std::vector<GroupOffset> offse
 KafkaError commit_error(const KafkaCall& call, const Status& status) {
     if (status.code == ErrorCode::record_too_large || status.code == ErrorCode::invalid_config)
         return KafkaError::invalid_commit_offset_size;
+    if (status.code == ErrorCode::not_assigned) {
+        const bool knows_epochs = call.key() == ApiKey::offset_commit && call.version() >= kFirstCommitWithMemberEpoch;
+        return knows_epochs ? KafkaError::stale_member_epoch : KafkaError::illegal_generation;
+    }
     if (call.key() != ApiKey::offset_commit) return producer_request_error(call, status);
     return status.code == ErrorCode::out_of_order_sequence ? KafkaError::coordinator_not_available
                                                            : group_error(status);

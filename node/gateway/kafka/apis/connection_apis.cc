@@ -16,30 +16,38 @@ constexpr std::array<std::string_view, 3> kMechanismNames{"PLAIN", "SCRAM-SHA-25
 // The tagged fields of the response to ApiVersions.
 constexpr std::uint8_t kSupportedFeaturesTag = 0, kFeaturesEpochTag = 1, kFinalizedFeaturesTag = 2;
 
-// A list with the one feature. A supported range begins with its minimum, and a finalized one with its maximum.
-Buffer transaction_version_range(std::int64_t first, std::int64_t second) {
+struct KafkaFeature {
+    std::string_view name;
+    std::int64_t level;
+};
+constexpr std::array<KafkaFeature, 2> kKafkaFeatures{{{"transaction.version", 2}, {"group.version", 1}}};
+
+// A supported range begins with its minimum, and a finalized one with its maximum.
+Buffer feature_ranges(std::span<const KafkaFeature> features, bool is_finalized) {
     static const Layout layout = parse_layout(kFeaturesLayout);
     Buffer bytes;
-    KafkaWriter(layout, {0, true}, bytes).array("features", std::array{0}, [&](KafkaWriter& item, int) {
-        item.text("name", "transaction.version");
-        item.number("first", first);
-        item.number("second", second);
-    });
+    KafkaWriter(layout, {0, true}, bytes)
+        .array("features", features, [&](KafkaWriter& item, const KafkaFeature& feature) {
+            item.text("name", feature.name);
+            item.number("first", is_finalized ? feature.level : 1);
+            item.number("second", feature.level);
+        });
     return bytes;
 }
 
 }  // namespace
 
-// A client that has seen transaction.version 2 relies on it at every node, for good.
+// A client that has seen a feature relies on it at every node, for good.
 void serve_api_versions(KafkaCall& call) {
     call.respond([&call](KafkaWriter& out) {
         write_api_versions(out, KafkaError::none);
         if (!call.environment().is_mesh_upgraded()) return;
+        const auto features = std::span(kKafkaFeatures).first(call.environment().has_consumer_protocol() ? 2 : 1);
         Buffer epoch;
-        append_be(epoch, sizeof(std::int64_t), 1);
-        out.tagged(kSupportedFeaturesTag, transaction_version_range(1, 2));
+        append_be(epoch, sizeof(std::int64_t), std::ssize(features));
+        out.tagged(kSupportedFeaturesTag, feature_ranges(features, false));
         out.tagged(kFeaturesEpochTag, epoch);
-        out.tagged(kFinalizedFeaturesTag, transaction_version_range(2, 2));
+        out.tagged(kFinalizedFeaturesTag, feature_ranges(features, true));
     });
 }
 

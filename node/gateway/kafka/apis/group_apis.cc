@@ -1,5 +1,5 @@
-// The requests of tools about groups: DescribeGroups, ListGroups and DeleteGroups. Native groups appear as consumer
-// groups.
+// The requests of tools about groups: DescribeGroups, ConsumerGroupDescribe, ListGroups and DeleteGroups. Native groups
+// appear as consumer groups.
 #include <algorithm>
 #include <set>
 #include <utility>
@@ -7,6 +7,7 @@
 #include "node/gateway/kafka/apis/authorized_operations.h"
 #include "node/gateway/kafka/apis/brokers.h"
 #include "node/gateway/kafka/apis/handlers.h"
+#include "node/gateway/kafka/apis/member_description.h"
 #include "node/gateway/kafka/apis/partition_entries.h"
 #include "node/gateway/kafka/kafka_limits.h"
 #include "schema/text/ascii.h"
@@ -20,6 +21,7 @@ struct GroupEntry {
     std::string_view name;
     KafkaError error = KafkaError::none;
     std::optional<DescribeGroupResponse> description{};
+    std::optional<DescribeMembersResponse> members{};
 };
 
 std::string_view group_state(const std::optional<ClassicGroupInfo>& classic, std::size_t members) {
@@ -31,6 +33,8 @@ std::string_view group_state(const std::optional<ClassicGroupInfo>& classic, std
 std::string_view protocol_type_of(const std::optional<ClassicGroupInfo>& classic) {
     return classic ? classic->protocol_type : kConsumerProtocol;
 }
+
+std::string group_type_of(const GroupSummary& group) { return group.classic ? "classic" : "consumer"; }
 
 // A native member's topics and partitions, in version 0 of the formats of Kafka's consumers.
 ClassicMemberInfo as_classic_member(const GroupMemberInfo& member) {
@@ -98,9 +102,11 @@ void serve_each_group(KafkaCall& call, GroupStep step, std::function<void(KafkaW
 }
 
 void respond_with_groups(KafkaCall& call, std::vector<GroupSummary> groups) {
-    std::set<std::string> states;
+    std::set<std::string> states, types;
+    for (const KafkaFields& item : call.request().items("types")) types.insert(lower_case(item.text("type")));
     for (const KafkaFields& item : call.request().items("states")) states.insert(lower_case(item.text("state")));
-    std::erase_if(groups, [&states](const GroupSummary& group) {
+    std::erase_if(groups, [&](const GroupSummary& group) {
+        if (!types.empty() && !types.contains(group_type_of(group))) return true;
         return !states.empty() && !states.contains(lower_case(group_state(group.classic, group.members)));
     });
     call.respond([&groups](KafkaWriter& out) {
@@ -108,6 +114,24 @@ void respond_with_groups(KafkaCall& call, std::vector<GroupSummary> groups) {
             item.text("group", group.group);
             item.text("protocol_type", protocol_type_of(group.classic));
             item.text("state", group_state(group.classic, group.members));
+            item.text("type", group_type_of(group));
+        });
+    });
+}
+
+// After either of the first two errors, tools ask with DescribeGroups.
+KafkaError describe_members_error(const Status& status) {
+    if (status.code == ErrorCode::unknown_api) return KafkaError::unsupported_version;
+    const bool is_absent = status.code == ErrorCode::unknown_group || status.code == ErrorCode::inconsistent_protocol;
+    return is_absent ? KafkaError::group_id_not_found : group_error(status);
+}
+
+void describe_each_group(KafkaCall& call, const GroupStep& describe, void (*write)(KafkaWriter&, const GroupEntry&)) {
+    AuthorizedOperations& operations = call.hold(AuthorizedOperations());
+    operations.look_up(call, call.request().flag("operations"), [&call, &operations, describe, write] {
+        serve_each_group(call, describe, [&operations, write](KafkaWriter& out, const GroupEntry& group) {
+            write(out, group);
+            if (group.error == KafkaError::none) out.number("operations", operations.of_group(group.name));
         });
     });
 }
@@ -131,12 +155,30 @@ void serve_describe_groups(KafkaCall& call) {
             done();
         });
     };
-    AuthorizedOperations& operations = call.hold(AuthorizedOperations());
-    operations.look_up(call, call.request().flag("operations"), [&call, &operations, describe] {
-        serve_each_group(call, describe, [&operations](KafkaWriter& out, const GroupEntry& group) {
-            write_described_group(out, group);
-            if (group.error == KafkaError::none) out.number("operations", operations.of_group(group.name));
+    describe_each_group(call, describe, write_described_group);
+}
+
+void serve_consumer_group_describe(KafkaCall& call) {
+    const auto describe = [&call, &bytes = call.hold(std::size_t{0})](GroupEntry& group, const KafkaCall::Task& done) {
+        call.send(DescribeMembersRequest{group.name}, [&call, &group, &bytes, done](const Reply& reply) {
+            const auto* const found = std::get_if<DescribeMembersResponse>(&reply.body);
+            if (found == nullptr) {
+                group.error = describe_members_error(reply.status());
+            } else if (bytes > kafka_limits::kMaxDescribedBytes) {
+                group.error = KafkaError::coordinator_not_available;
+            } else {
+                const std::size_t size = consumer_group_bytes(*found);
+                bytes += size;
+                call.account(size);
+                group.members = *found;
+            }
+            done();
         });
+    };
+    describe_each_group(call, describe, [](KafkaWriter& out, const GroupEntry& group) {
+        out.error(group.error);
+        out.text("group", group.name);
+        if (group.members) write_consumer_group(out, *group.members);
     });
 }
 

@@ -38,6 +38,9 @@ void serve_call(KafkaCall& call) {
         case ApiKey::delete_groups: return serve_delete_groups(call);
         case ApiKey::offset_delete: return serve_offset_delete(call);
         case ApiKey::describe_cluster: return serve_describe_cluster(call);
+        case ApiKey::consumer_group_heartbeat: return serve_consumer_group_heartbeat(call);
+        case ApiKey::consumer_group_describe: return serve_consumer_group_describe(call);
+        case ApiKey::share_group_heartbeat: return serve_share_group_heartbeat(call);
     }
 }
 

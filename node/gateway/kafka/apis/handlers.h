@@ -46,7 +46,12 @@ void serve_sync_group(KafkaCall& call);
 void serve_heartbeat(KafkaCall& call);
 void serve_leave_group(KafkaCall& call);
 
+// consumer_heartbeat_api.cc
+void serve_consumer_group_heartbeat(KafkaCall& call);
+void serve_share_group_heartbeat(KafkaCall& call);
+
 // group_apis.cc
+void serve_consumer_group_describe(KafkaCall& call);
 void serve_describe_groups(KafkaCall& call);
 void serve_list_groups(KafkaCall& call);
 void serve_delete_groups(KafkaCall& call);

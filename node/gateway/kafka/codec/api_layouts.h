@@ -21,11 +21,15 @@ struct ApiDescription {
 
 inline constexpr int kNeverFlexible = INT16_MAX;
 
+inline constexpr std::string_view kHeartbeatResponseLayout =
+    "throttle_ms:i32 error:i16 message:str? member:str? epoch:i32 interval_ms:i32 "
+    "assignment:{topics:[id:uuid partitions:<index:i32>]}?";
+
 // librdkafka infers a broker's features from old versions. It compresses only if Produce and FindCoordinator begin at
 // 0, and sends message format 2 only if Fetch includes 4. Produce 0 to 2 carry the old formats, which are refused.
 //
 // -2147483648 as `operations` means that the authorized operations are not reported.
-inline constexpr std::array<ApiDescription, 34> kApiDescriptions{{
+inline constexpr std::array<ApiDescription, 37> kApiDescriptions{{
     {ApiKey::produce, "Produce", 0, 12, 9,
      "transactional_id:str?@3 acks:i16 timeout_ms:i32 topics:[name:str partitions:[index:i32 records:bytes]]",
      "topics:[name:str partitions:[index:i32 error:i16 offset:i64=-1 append_time:i64@2=-1 start:i64@5=-1 "
@@ -47,13 +51,13 @@ inline constexpr std::array<ApiDescription, 34> kApiDescriptions{{
      "topics:[error:i16 name:str? id:uuid@10 is_internal:bool@1 partitions:[error:i16 index:i32 leader:i32 "
      "leader_epoch:i32@7=-1 replicas:<id:i32> isr:<id:i32> offline:<id:i32>@5] operations:i32@8=-2147483648] "
      "operations:i32@8-10=-2147483648"},
-    {ApiKey::offset_commit, "OffsetCommit", 2, 8, 8,
+    {ApiKey::offset_commit, "OffsetCommit", 2, 9, 8,
      "group:str generation:i32 member:str instance:str@7 retention_ms:i64@2-4 "
      "topics:[name:str partitions:[index:i32 offset:i64 leader_epoch:i32@6=-1 metadata:str]]",
      "throttle_ms:i32@3 topics:[name:str partitions:[index:i32 error:i16]]"},
-    {ApiKey::offset_fetch, "OffsetFetch", 1, 8, 6,
+    {ApiKey::offset_fetch, "OffsetFetch", 1, 9, 6,
      "group:str@0-7 topics:[name:str partitions:<index:i32>]@0-7 "
-     "groups:[group:str topics:[name:str partitions:<index:i32>]]@8 require_stable:bool@7",
+     "groups:[group:str member:str?@9 epoch:i32@9=-1 topics:[name:str partitions:<index:i32>]]@8 require_stable:bool@7",
      "throttle_ms:i32@3 topics:[name:str partitions:[index:i32 offset:i64=-1 leader_epoch:i32@5=-1 metadata:str "
      "error:i16]]@0-7 error:i16@2-7 groups:[group:str topics:[name:str partitions:[index:i32 offset:i64=-1 "
      "leader_epoch:i32=-1 metadata:str error:i16]] error:i16]@8"},
@@ -76,8 +80,8 @@ inline constexpr std::array<ApiDescription, 34> kApiDescriptions{{
     {ApiKey::describe_groups, "DescribeGroups", 0, 5, 5, "groups:<group:str> operations:bool@3",
      "throttle_ms:i32@1 groups:[error:i16 group:str state:str protocol_type:str protocol:str members:[member:str "
      "instance:str?@4 client_id:str client_host:str metadata:bytes assignment:bytes] operations:i32@3=-2147483648]"},
-    {ApiKey::list_groups, "ListGroups", 0, 4, 3, "states:<state:str>@4",
-     "throttle_ms:i32@1 error:i16 groups:[group:str protocol_type:str state:str@4]"},
+    {ApiKey::list_groups, "ListGroups", 0, 5, 3, "states:<state:str>@4 types:<type:str>@5",
+     "throttle_ms:i32@1 error:i16 groups:[group:str protocol_type:str state:str@4 type:str@5]"},
     {ApiKey::sasl_handshake, "SaslHandshake", 0, 1, kNeverFlexible, "mechanism:str", "error:i16 mechanisms:<name:str>"},
     {ApiKey::api_versions, "ApiVersions", 0, 3, 3, "software:str@3 software_version:str@3",
      "error:i16 apis:[key:i16 min_version:i16 max_version:i16] throttle_ms:i32@1"},
@@ -136,6 +140,17 @@ inline constexpr std::array<ApiDescription, 34> kApiDescriptions{{
     {ApiKey::describe_cluster, "DescribeCluster", 0, 0, 0, "operations:bool",
      "throttle_ms:i32 error:i16 message:str? cluster_id:str controller:i32=-1 brokers:[id:i32 host:str port:i32 "
      "rack:str?] operations:i32=-2147483648"},
+    {ApiKey::consumer_group_heartbeat, "ConsumerGroupHeartbeat", 0, 1, 0,
+     "group:str member:str epoch:i32 instance:str? rack:str? rebalance_ms:i32=-1 names:<name:str>? regex:str?@1 "
+     "assignor:str? topics:[id:uuid partitions:<index:i32>]?",
+     kHeartbeatResponseLayout},
+    {ApiKey::consumer_group_describe, "ConsumerGroupDescribe", 0, 1, 0, "groups:<group:str> operations:bool",
+     "throttle_ms:i32 groups:[error:i16 message:str? group:str state:str epoch:i32 assignment_epoch:i32 assignor:str "
+     "members:[member:str instance:str? rack:str? epoch:i32 client_id:str client_host:str names:<name:str> regex:str? "
+     "assignment:{topics:[id:uuid name:str partitions:<index:i32>]} "
+     "target:{topics:[id:uuid name:str partitions:<index:i32>]} type:i8@1=1] operations:i32=-2147483648]"},
+    {ApiKey::share_group_heartbeat, "ShareGroupHeartbeat", 1, 1, 0,
+     "group:str member:str epoch:i32 rack:str? names:<name:str>?", kHeartbeatResponseLayout},
 }};
 
 // What some messages carry inside a field.

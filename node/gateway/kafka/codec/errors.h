@@ -74,7 +74,12 @@ enum class KafkaError : std::int16_t {
     unstable_offset_commit = 88,
     producer_fenced = 90,
     unknown_topic_id = 100,
+    fenced_member_epoch = 110,
+    unreleased_instance_id = 111,
+    unsupported_assignor = 112,
+    stale_member_epoch = 113,
     transaction_abortable = 120,
+    invalid_regular_expression = 128,
 };
 
 KafkaError produce_error(ErrorCode code);

@@ -25,7 +25,7 @@ constexpr FieldKind kind_of_type(const char* type) {
 }
 
 inline constexpr auto kKnownFields = [] {
-    constexpr std::size_t kMostFields = 768;
+    constexpr std::size_t kMostFields = 896;
     std::array<KnownField, kMostFields> fields{};
     KnownField* next = fields.data();
     const auto add = [&next](std::string_view layout) {

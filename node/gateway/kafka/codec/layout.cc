@@ -13,7 +13,7 @@ class LayoutParser {
     // Up to the end of the description or of the enclosing array.
     Layout fields() {
         Layout layout;
-        while (!rest_.empty() && !accept(']') && !accept('>')) {
+        while (!rest_.empty() && !accept(']') && !accept('>') && !accept('}')) {
             if (!accept(' ')) layout.push_back(field());
         }
         return layout;
@@ -34,7 +34,8 @@ class LayoutParser {
 
     void read_type(FieldLayout& result) {
         using Type = FieldLayout::Type;
-        if (const bool has_structures = accept('['); has_structures || accept('<')) {
+        result.is_single = accept('{');
+        if (const bool has_structures = result.is_single || accept('['); has_structures || accept('<')) {
             result.type = has_structures ? Type::structures : Type::values;
             result.elements = fields();
         } else if (accept('i')) {

@@ -3,9 +3,11 @@
 //   layout = { field " " }
 //   field  = name ":" type [ "?" ] [ "@" first [ "-" last ] ] [ "=" default ]
 //   type   = "i8" | "i16" | "i32" | "i64" | "bool" | "uuid" | "str" | "bytes" | "[" layout "]" | "<" field ">"
+//          | "{" layout "}"
 //
 // "[...]" is an array of structures and "<...>" an array of bare values. "?" means that the default is null rather than
 // empty. "@" gives the versions that have the field. The default of a number is 0 unless it is given.
+// "{...}" is a single structure. It is read and written as an array of one element.
 #pragma once
 
 #include <cstddef>
@@ -22,6 +24,7 @@ struct FieldLayout {
     Type type = Type::number;
     std::size_t width = 0;  // of a number or a UUID
     bool is_nullable = false;
+    bool is_single = false;  // of structures
     int first_version = 0;
     int last_version = INT16_MAX;
     std::int64_t default_number = 0;

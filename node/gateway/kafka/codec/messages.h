@@ -44,6 +44,9 @@ enum class ApiKey : std::int16_t {
     incremental_alter_configs = 44,
     offset_delete = 47,
     describe_cluster = 60,
+    consumer_group_heartbeat = 68,
+    consumer_group_describe = 69,
+    share_group_heartbeat = 76,
 };
 
 struct KafkaApi {

@@ -34,6 +34,7 @@ class MessageCursor {
     // The bytes of a value, or the elements of an array; -1 for null.
     std::int64_t length(const FieldLayout& field) {
         if (field.width != 0) return static_cast<std::int64_t>(field.width);
+        if (field.is_single) return field.is_nullable && number(1) < 0 ? -1 : 1;
         const bool is_string = field.type == FieldLayout::Type::string;
         const std::int64_t size = encoding_.is_flexible ? varint() - 1 : number(is_string ? 2 : 4);
         if (size < -1 || (is_string && std::cmp_greater(size, kafka_limits::kMaxStringBytes))) fail();

@@ -52,10 +52,16 @@ const FieldLayout* KafkaWriter::advance_to(std::string_view name) {
 void KafkaWriter::write_default(const FieldLayout& field) {
     if (!field.is_in(encoding_.version)) return;
     if (field.width != 0) return append_be(out_, field.width, field.default_number);
+    if (field.is_single && !field.is_nullable) return KafkaWriter(field.elements, encoding_, out_).finish();
     write_length(field, field.is_nullable ? -1 : 0);
 }
 
 void KafkaWriter::write_length(const FieldLayout& field, std::int64_t length) {
+    if (field.is_single) {
+        assert(length == 1 || length == -1);
+        if (field.is_nullable) append_be(out_, 1, length);
+        return;
+    }
     if (!encoding_.is_flexible) return append_be(out_, field.type == FieldLayout::Type::string ? 2 : 4, length);
     auto bits = static_cast<std::uint64_t>(length + 1);
     for (; bits >= 0x80; bits >>= 7U) out_.push_back(static_cast<std::byte>((bits & 0x7FU) | 0x80U));

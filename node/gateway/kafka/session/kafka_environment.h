@@ -84,6 +84,8 @@ class KafkaEnvironment {
     virtual std::uint64_t random_number() = 0;
     // True once every node has feature level 3, and so any coordinator knows what a RequestStamp says.
     virtual bool is_mesh_upgraded() = 0;
+    // True once every node has feature level 4.
+    virtual bool has_consumer_protocol() = 0;
     virtual void on_request() = 0;
     virtual void on_refusal(KafkaRefusal reason, std::string_view detail) = 0;
     // A consumer is moved over records that are damaged or lost.

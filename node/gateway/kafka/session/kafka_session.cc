@@ -1,6 +1,7 @@
 #include "node/gateway/kafka/session/kafka_session.h"
 
 #include <algorithm>
+#include <array>
 #include <string>
 #include <utility>
 
@@ -23,7 +24,16 @@ bool is_long_poll(ApiKey key) { return key == ApiKey::fetch || key == ApiKey::jo
 // A fetch is not among them, because it can do without records when its response is due.
 bool may_have_large_response(ApiKey key) {
     return key == ApiKey::metadata || key == ApiKey::offset_fetch || key == ApiKey::describe_groups ||
-           key == ApiKey::list_groups || key == ApiKey::describe_configs || key == ApiKey::describe_log_dirs;
+           key == ApiKey::consumer_group_describe || key == ApiKey::list_groups || key == ApiKey::describe_configs ||
+           key == ApiKey::describe_log_dirs;
+}
+
+// For the log, if an unserved API belongs to a feature that users know by name.
+const char* feature_of_api(std::int64_t key) {
+    constexpr std::array kOfShareGroups{77, 78, 79, 90, 91, 92};
+    constexpr std::array kOfStreamsGroups{88, 89};
+    if (std::ranges::count(kOfShareGroups, key) > 0) return " (share groups)";
+    return std::ranges::count(kOfStreamsGroups, key) > 0 ? " (group.protocol=streams)" : "";
 }
 
 }  // namespace
@@ -149,7 +159,8 @@ void KafkaSession::begin_request(Buffer frame, std::uint64_t now_ms) {
     if (!header) return refuse(KafkaRefusal::malformed, "a request's header is cut short");
     const KafkaApi* const api = find_api(header->key);
     if (api == nullptr) {
-        return refuse(KafkaRefusal::unknown_api, "API key " + std::to_string(header->key) + " is not served");
+        return refuse(KafkaRefusal::unknown_api,
+                      "API key " + std::to_string(header->key) + feature_of_api(header->key) + " is not served");
     }
     const auto name = [&] { return std::string(api->name) + " version " + std::to_string(header->version); };
     if (header->version < api->min_version || header->version > api->max_version) {
