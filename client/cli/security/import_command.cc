@@ -12,6 +12,7 @@
 #include "client/cli/security/commands.h"
 #include "client/cli/security/json.h"
 #include "client/cli/security/mosquitto_files.h"
+#include "client/cli/security/user_forecast.h"
 #include "schema/keys/key_permissions.h"
 #include "schema/mqtt/mqtt_rule.h"
 #include "schema/mqtt/topic_names.h"
@@ -70,7 +71,7 @@ class UserImport {
         report_.omissions = std::move(import.omissions);
     }
 
-    int run();
+    int run(const std::vector<NodeInfo>& nodes);
 
   private:
     struct Change {
@@ -78,8 +79,9 @@ class UserImport {
         mosquitto::Omission source;  // the line to name if the mesh refuses it; its reason is the user's name
     };
 
-    Status plan();
+    Status plan(const std::vector<NodeInfo>& nodes);
     void plan_user(const std::string& name, const mosquitto::User& user, const UserInfo* present);
+    std::vector<Reply> send(const std::vector<RequestBody>& requests);
     Status apply(const std::vector<Change>& changes);
     std::string summary() const;
 
@@ -91,12 +93,14 @@ class UserImport {
     std::set<std::string> topics_;  // the requests refer to these
     std::vector<Change> additions_, grants_;
     std::set<std::string_view> refused_users_;
+    UserForecast forecast_;
     ImportReport report_;
 };
 
-Status UserImport::plan() {
+Status UserImport::plan(const std::vector<NodeInfo>& nodes) {
     const auto present = backup::MeshCalls(context_).users_with_passwords();
     if (!present.ok()) return present.status();
+    forecast_ = UserForecast(nodes, *present);
     Reply rules = connection_.call_until(ListMqttRulesRequest{}, context_.timeout_ms);
     if (!rules.status.ok()) return rules.status;
     rules_ = std::get<MqttRulesResponse>(std::move(rules.body));
@@ -129,6 +133,18 @@ void UserImport::plan_user(const std::string& name, const mosquitto::User& user,
     }
 }
 
+// The only step in which a dry run differs from a real one.
+std::vector<Reply> UserImport::send(const std::vector<RequestBody>& requests) {
+    if (!arguments_.is_dry_run) return connection_.call_all_until(requests, backup::patience_ms(context_));
+    std::vector<Reply> replies;
+    for (const RequestBody& request : requests) {
+        const auto* user = std::get_if<AddUserRequest>(&request);
+        replies.emplace_back().status =
+            user != nullptr ? forecast_.add(*user) : forecast_.add(std::get<AddPermissionRequest>(request));
+    }
+    return replies;
+}
+
 // The mesh changes one user at a time, so a step holds each user once.
 Status UserImport::apply(const std::vector<Change>& changes) {
     std::map<std::string_view, std::size_t> counts;
@@ -142,7 +158,7 @@ Status UserImport::apply(const std::vector<Change>& changes) {
         for (const std::size_t round = next->first;
              next != by_round.end() && next->first == round && step.size() < kChangesAtOnce; ++next)
             requests.push_back(step.emplace_back(next->second)->request);
-        const std::vector<Reply> replies = connection_.call_all_until(requests, backup::patience_ms(context_));
+        const std::vector<Reply> replies = send(requests);
         for (std::size_t i = 0; i < step.size(); ++i) {
             const Status& status = replies[i].status;
             const auto& [file, line, user] = step[i]->source;
@@ -175,15 +191,15 @@ std::string UserImport::summary() const {
     return text;
 }
 
-int UserImport::run() {
-    Status status = plan();
+int UserImport::run(const std::vector<NodeInfo>& nodes) {
+    Status status = plan(nodes);
     if (!status.ok()) return report_failure(context_, "user import", status);
-    if (arguments_.is_dry_run) {
-        report_.users = additions_.size();
-        report_.permissions = grants_.size();
-    } else if (status = apply(additions_); status.ok()) {
-        status = apply(grants_);
-    }
+    status = apply(additions_);
+    if (status.ok()) status = apply(grants_);
+    if (arguments_.is_dry_run && forecast_.may_fill_space())
+        complain(
+            "note: a dry run cannot tell whether so many users fit the mesh's space for users and topics, which is a "
+            "quarter of its smallest --segment-bytes");
     auto& omissions = report_.omissions;
     std::ranges::stable_sort(omissions, {},
                              [](const mosquitto::Omission& each) { return std::tie(each.file, each.line); });
@@ -208,9 +224,9 @@ int user_import(const Context& context, const ImportArguments& arguments) {
                   : !acl.ok()     ? acl.status()
                                   : mosquitto::read_files(*passwords, *acl);
     if (!import.ok()) return refuse_usage("user import: " + import.status().message + "; nothing was changed");
-    if (const auto cluster = backup::first_contact(context); !cluster.ok())
-        return report_failure(context, "user import", cluster.status());
-    return UserImport(context, arguments, std::move(*import)).run();
+    const auto cluster = backup::first_contact(context);
+    if (!cluster.ok()) return report_failure(context, "user import", cluster.status());
+    return UserImport(context, arguments, std::move(*import)).run(cluster->nodes);
 }
 
 }  // namespace sedge::cli

@@ -99,6 +99,13 @@ def imported(node, passwords, acl=None, *options):
     return done.returncode, json.loads(done.stdout) if done.stdout else done.stderr.decode()
 
 
+def imported_as_foreseen(node, passwords, acl):
+    foreseen = imported(node, passwords, acl, "--dry-run")
+    code, report = imported(node, passwords, acl)
+    assert foreseen == (code, report | {"dry_run": True})
+    return code, report
+
+
 def granted(node):
     permissions = Sedge(node).json("acl", "list")["permissions"]
     return {(each["user"], each["operation"], each["pattern"], each["key"]) for each in permissions}
@@ -141,7 +148,7 @@ def test_each_line_that_is_left_out_is_named_and_nothing_is_widened(node, tmp_pa
     )
     Sedge(node).run("user", "add", "taken", "--password-stdin", stdin=b"its own")
     Sedge(node).run("mqtt", "rule", "add", "plant/hall/#", "hall")
-    code, report = imported(node, passwords, acl)
+    code, report = imported_as_foreseen(node, passwords, acl)
     left_out = {(each["file"], each["line"]) for each in report["left_out"]}
     assert left_out == {(str(passwords), n) for n in range(3, 10)} | {(str(acl), n) for n in (1, 2, 3, 4, 6, 9, 11)}
     assert code == 5 and report["without_password"] == ["certified"] and "sesame" not in str(report)
@@ -152,6 +159,14 @@ def test_each_line_that_is_left_out_is_named_and_nothing_is_widened(node, tmp_pa
         *((user, "read", "mqtt", "all/#") for user in ("valve", "taken", "certified")),
     }
     Wire(node).connected(login=("taken", "its own"))
+
+
+@pytest.mark.parametrize("rule", ["user pump\ntopic", "pattern"])
+def test_a_dry_run_counts_the_permissions_that_a_user_has_already(node, files, rule):
+    for lines, outcome in ((40, (0, 80, 0)), (55, (5, 20, 5))):
+        files[1].write_text("".join(f"{rule} readwrite line/{n}\n" for n in range(lines)))
+        code, report = imported_as_foreseen(node, *files)
+        assert (code, report["permissions"], len(report["left_out"])) == outcome
 
 
 def test_a_file_that_mosquitto_would_refuse_changes_nothing(node, files):
@@ -165,10 +180,13 @@ def test_a_file_that_mosquitto_would_refuse_changes_nothing(node, files):
 
 def test_one_line_keeps_ten_thousand_devices_apart(node, tmp_path):
     passwords, acl = tmp_path / "passwd", tmp_path / "acl"
-    passwords.write_text("".join(password_line(f"d{n}", f"d{n}'s secret", 1) for n in range(10_000)))
+    passwords.write_text(
+        "".join(password_line(f"d{n}", f"d{n}'s secret", 1) for n in range(10_000)) + password_line("surplus", "x", 1)
+    )
     acl.write_text("pattern dev/%u/#\n")
-    code, report = imported(node, passwords, acl)
-    assert (code, report["users"], report["permissions"]) == (0, 10_000, 2)
+    code, report = imported_as_foreseen(node, passwords, acl)
+    assert (code, report["users"], report["permissions"]) == (5, 10_000, 2)
+    assert [each["line"] for each in report["left_out"]] == [10_001]
     for number in range(0, 10_000, 499):
         device = log_in(node, f"d{number}")
         assert is_taken(device, f"dev/d{number}/t") and not is_taken(device, f"dev/d{number + 1}/t")
