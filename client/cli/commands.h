@@ -40,9 +40,9 @@ int topic_delete(const Context& context, const TopicArguments& arguments);
 int topic_recover(const Context& context, const TopicArguments& arguments);
 
 struct CsvArguments {
-    std::optional<std::string> key_column, time_column, time_zone, separator, decimal, date_order;
+    std::optional<std::string> key_column, time_column, clock_column, time_zone, separator, decimal, date_order;
     std::vector<std::string> text_columns;
-    std::optional<std::uint32_t> header_line, data_line;
+    std::optional<std::uint32_t> header_line, data_line, footer_lines;
     bool operator==(const CsvArguments&) const = default;
 };
 struct ProduceArguments {

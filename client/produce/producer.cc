@@ -7,17 +7,13 @@
 
 #include "client/produce/producer_impl.h"
 #include "schema/limits.h"
-#include "schema/topics/topic_cleanup.h"
 #include "schema/topics/topic_settings.h"
-#include "schema/util/utf8.h"
 
 namespace sedge {
 namespace {
 
 // What a record costs in the buffer beside its bytes: framing, and its report.
 constexpr std::size_t kRecordOverheadBytes = 64;
-// Room in a batch for a record's framing: array, timestamp delta, lengths.
-constexpr std::size_t kRecordFramingBytes = 32;
 // A batch that could have left so long ago waits for somebody who does not answer.
 constexpr std::uint64_t kStuckAfterMs = 100;
 // What a topic does not take is not asked about more often.
@@ -40,12 +36,6 @@ std::uint64_t random_above_zero() {
         const auto number = (std::uint64_t{device()} << 32) | device();
         if (number != 0) return number;
     }
-}
-
-std::size_t payload_bytes(const ProducerRecord& record) {
-    std::size_t bytes = (record.key ? record.key->size() : 0) + (record.value ? record.value->size() : 0);
-    for (const auto& header : record.headers) bytes += header.name.size() + header.value.size() + kRecordFramingBytes;
-    return bytes;
 }
 
 // Not without answers: a refusal would go unnoticed, and everything behind it be refused for the gap.
@@ -137,15 +127,7 @@ bool Producer::Impl::is_stuck(const Partition& partition) {
 }
 
 Status Producer::Impl::check(const Topic& topic, const ProducerRecord& record, std::size_t payload) {
-    if (payload > topic.max_record_bytes)
-        return {ErrorCode::record_too_large, "a record of " + std::to_string(payload) + " bytes; topic " + topic.name + " takes up to " +
-                                                 std::to_string(topic.max_record_bytes)};
-    if (record.headers.size() > limits::kMaxVersion2Headers)
-        return {ErrorCode::record_too_large, "more than " + std::to_string(limits::kMaxVersion2Headers) + " headers"};
-    // The node would refuse the whole batch.
-    if (topic.needs_keys && !record.key) return {ErrorCode::invalid_record, "topic " + topic.name + " is compacted, and takes no record without a key"};
-    for (const auto& header : record.headers)
-        if (!is_utf8(as_bytes(header.name))) return {ErrorCode::bad_request, "the name of a header is not UTF-8"};
+    if (Status status = topic.record_limits.check(record, payload); !status.ok()) return status;
     if (record.partition && record.partition->value >= topic.partition_count)
         return {ErrorCode::unknown_partition, "partition " + std::to_string(record.partition->value) + " of topic " + topic.name +
                                                   ", which has " + std::to_string(topic.partition_count)};
@@ -179,11 +161,9 @@ Status Producer::Impl::look_up(Lock& lock, const std::string& name) {
         return {ErrorCode::bad_request, "the node's description of topic " + name + " makes no sense"};
     auto& topic = topics_[name];
     if (topic.name.empty()) topic.name = name;  // others look at it already
-    const auto most = max_batch_bytes_of(answer->topic);
-    topic.batch_bytes = std::min(options_.batch_bytes, most);
-    topic.max_record_bytes = most - kBatchHeaderBytes - kRecordFramingBytes;
+    topic.batch_bytes = std::min(options_.batch_bytes, max_batch_bytes_of(answer->topic));
+    topic.record_limits = RecordLimits::of(answer->topic);
     set_shape(topic, {answer->topic.id, static_cast<std::uint32_t>(answer->topic.partitions.size())});
-    topic.needs_keys = is_compacted(answer->topic);
     topic.stale = false;
     topic.looked_up_ms = Connection::now_ms();
     for (std::size_t i = 0; i < answer->topic.partitions.size(); ++i)

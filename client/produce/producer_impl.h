@@ -22,6 +22,7 @@
 #include "client/group_consumer.h"
 #include "client/net/never.h"
 #include "client/produce/partition_sender.h"
+#include "client/produce/record_limits.h"
 #include "client/producer.h"
 #include "client/produce/transaction_state.h"
 
@@ -62,9 +63,8 @@ class Producer::Impl final : public Connection::Worker {
         std::string name;
         TopicId id;
         std::size_t batch_bytes = 0;
-        std::size_t max_record_bytes = 0;
+        RecordLimits record_limits;
         std::uint32_t partition_count = 0;
-        bool needs_keys = false;
         bool stale = false;  // look it up again before the next record
         std::uint64_t looked_up_ms = 0;
         std::uint64_t look_for_partition_ms = 0;  // a record for a partition beyond the count causes no look-up before

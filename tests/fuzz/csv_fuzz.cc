@@ -41,6 +41,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     const ByteView input = fuzz_bytes(data, size);
     read_as_table(as_text(input), {});
     read_as_table(as_text(input), {.key_column = "k", .time_column = "t", .zone = [](std::int64_t) { return 60; }});
+    read_as_table(as_text(input), {.time_column = "t", .clock_column = "k", .footer_lines = 1});
     if (const auto tree = parse_msgpack(input); tree.ok())
         fuzz_require(parse_json(compact_json(*tree)).ok(), "msgpack becomes JSON");
     write_as_row(input, CsvFormat({}));

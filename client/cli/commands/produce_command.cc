@@ -338,6 +338,7 @@ class ProduceRun {
 int produce(const Context& context, const ProduceArguments& arguments) {
     if (const auto wrong = check(arguments); !wrong.empty()) return refuse_usage(wrong);
     Context preferring = context;
+    std::optional<WriteRules> csv_rules;
     {
         // A wrong topic is told before the first line is typed.
         Admin admin(context.connect_options(), context.timeout_ms);
@@ -347,8 +348,13 @@ int produce(const Context& context, const ProduceArguments& arguments) {
             return report_failure(context, "produce to " + arguments.topic,
                                   no_such_partition(*arguments.partition, topic->partitions.size()), admin.last_node());
         preferring.prefer_node(admin.last_node());
+        if (arguments.input == "csv") {
+            auto rules = WriteRules::look_up(preferring, *topic);
+            if (!rules.ok()) return report_failure(context, "produce to " + arguments.topic, rules.status());
+            csv_rules = std::move(*rules);
+        }
     }
-    const auto input = arguments.input == "csv" ? csv::read_tables(arguments) : read_lines(arguments);
+    const auto input = csv_rules ? csv::read_tables(arguments, *csv_rules) : read_lines(arguments);
     if (!input.ok()) return refuse_usage(input.status().message + "; nothing was sent");
     std::signal(SIGPIPE, SIG_IGN);  // nobody reads what -v prints: the records are to be sent all the same
     return ProduceRun(preferring, arguments, **input).run();

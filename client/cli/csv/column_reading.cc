@@ -58,6 +58,19 @@ JsonNode ColumnReading::node_of(const std::string& cell) const {
     return {Kind::string, {}, cell, {}};
 }
 
+ColumnKind choose_kind(const ColumnSurvey& survey, std::string_view name, bool is_key, Notes& notes) {
+    const ColumnKind kind = survey.kind();
+    const bool is_named_so = names_codes(name);
+    if (kind != ColumnKind::number && !(kind == ColumnKind::date && is_named_so)) return kind;
+    if (const auto code = survey.codes().code(is_key || is_named_so)) {
+        notes.push_back(note_on(*code, "looks like a code, so the column stays text"));
+        return ColumnKind::text;
+    }
+    if (const auto doubtful = survey.codes().possible_code())
+        notes.push_back(note_on(*doubtful, "is read as a number; if it is a code, give --text-column"));
+    return kind;
+}
+
 Result<ColumnReading> choose_reading(ColumnKind kind, const ColumnSurvey& survey, const SpellingHints& hints,
                                      Notes& notes) {
     ColumnReading reading{kind};

@@ -23,6 +23,8 @@ struct SpellingHints {
     char separator = ',';
 };
 
+// What the survey shows, unless the cells are codes. Its note does not name the column.
+ColumnKind choose_kind(const ColumnSurvey& survey, std::string_view name, bool is_key, Notes& notes);
 // Its notes and its error do not name the column.
 Result<ColumnReading> choose_reading(ColumnKind kind, const ColumnSurvey& survey, const SpellingHints& hints,
                                      Notes& notes);

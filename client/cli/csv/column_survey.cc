@@ -8,20 +8,21 @@
 namespace sedge::cli::csv {
 namespace {
 
-void keep_first(std::optional<Witness>& witness, std::uint64_t line, std::string_view cell) {
-    if (!witness) witness = Witness{line, std::string(cell)};
-}
-
 constexpr auto kYearFirst = static_cast<std::size_t>(DateOrder::ymd);
 
 }  // namespace
 
 void ColumnSurvey::add(std::uint64_t line, std::string_view cell) {
     ++cells_;
-    has_codes_ = has_codes_ || has_leading_zero(cell);
+    has_leading_zeros_ = has_leading_zeros_ || has_leading_zero(cell);
     if (json_boolean(cell)) ++booleans_;
-    if (marks_missing_value(cell)) ++missing_;
     const bool is_number = add_number(line, cell);
+    if (marks_missing_value(cell))
+        ++missing_;
+    else
+        codes_.add(line, cell, is_number);
+    if (!is_number && iso_clock_of(cell)) ++clocks_;
+    if (is_number && iso_day_of_digits(cell)) add_day(cell);
     if (!is_number) keep_first(first_no_number_, line, cell);
     if (is_number || !add_date(line, cell)) keep_first(first_no_date_, line, cell);
 }
@@ -42,12 +43,22 @@ bool ColumnSurvey::add_date(std::uint64_t line, std::string_view cell) {
     const auto& [day_first, month_first, year_first] = times;
     if (!day_first && !month_first && !year_first) return false;
     ++dates_;
+    if (std::ranges::any_of(times, [](const auto& each) { return each && each->is_whole_day(); }))
+        add_day(cell);
+    else
+        has_moments_ = true;
     if (day_first && month_first && day_first != month_first) keep_first(doubtful_date_, line, cell);
     if (year_first && year_first != day_first) add_year_first(line, cell, *year_first);
     for (std::size_t order = 0; order < times.size(); ++order)
         if (!times[order]) excluded_orders_.set(order);
     if (excluded_orders_.all()) keep_first(stray_date_, line, cell);
     return true;
+}
+
+void ColumnSurvey::add_day(std::string_view cell) {
+    ++days_;
+    repeats_days_ = repeats_days_ || cell == last_day_;
+    last_day_ = cell;
 }
 
 void ColumnSurvey::add_year_first(std::uint64_t line, std::string_view cell, IsoTime time) {
@@ -64,7 +75,7 @@ ColumnKind ColumnSurvey::kind() const {
     if (values == 0) return ColumnKind::text;
     if (booleans_ == values) return ColumnKind::boolean;
     if (2 * dates_ >= values) return ColumnKind::date;
-    return 2 * numbers_ >= values && !has_codes_ ? ColumnKind::number : ColumnKind::text;
+    return 2 * numbers_ >= values && !has_leading_zeros_ ? ColumnKind::number : ColumnKind::text;
 }
 
 std::optional<Witness> ColumnSurvey::misfit() const {

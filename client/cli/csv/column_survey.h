@@ -4,19 +4,13 @@
 
 #include <bitset>
 
-#include "client/cli/csv/csv_rows.h"
+#include "client/cli/csv/code_survey.h"
 #include "client/cli/csv/spelled_number.h"
 #include "client/cli/csv/spelled_time.h"
 
 namespace sedge::cli::csv {
 
 enum class ColumnKind : std::uint8_t { text, number, boolean, date };
-
-// A cell that a message names.
-struct Witness {
-    std::uint64_t line = 0;
-    std::string cell;
-};
 
 // The decimal marks of the numbers that can be read in only one way.
 struct SeenMarks {
@@ -36,6 +30,16 @@ class ColumnSurvey {
     // The first cell that is not of the column's kind.
     std::optional<Witness> misfit() const;
 
+    const CodeSurvey& codes() const { return codes_; }
+    std::size_t widest_bytes() const { return codes_.widest_bytes(); }
+
+    // Half of the cells are times of day without a date.
+    bool has_clocks() const { return clocks_ > 0 && 2 * clocks_ >= cells_; }
+    // Half of the cells are dates, and no cell tells the time of day.
+    bool has_whole_days() const { return days_ > 0 && 2 * days_ >= cells_ && !has_moments_; }
+    // Two rows in sequence have the same date.
+    bool repeats_days() const { return repeats_days_; }
+
     SeenMarks marks() const { return marks_; }
     // The first number that the decimal mark changes, such as 1,234.
     const std::optional<Witness>& doubtful_number() const { return doubtful_number_; }
@@ -49,13 +53,20 @@ class ColumnSurvey {
     bool add_number(std::uint64_t line, std::string_view cell);
     void add_year_first(std::uint64_t line, std::string_view cell, IsoTime time);
     bool add_date(std::uint64_t line, std::string_view cell);
+    void add_day(std::string_view cell);
 
     std::uint64_t cells_ = 0;
     std::uint64_t missing_ = 0;
     std::uint64_t numbers_ = 0;
     std::uint64_t dates_ = 0;
     std::uint64_t booleans_ = 0;
-    bool has_codes_ = false;
+    std::uint64_t clocks_ = 0;
+    std::uint64_t days_ = 0;
+    std::string last_day_;
+    bool repeats_days_ = false;
+    bool has_moments_ = false;
+    bool has_leading_zeros_ = false;
+    CodeSurvey codes_;
     SeenMarks marks_;
     std::bitset<kDateOrders.size()> excluded_orders_;
     std::optional<Witness> doubtful_number_;

@@ -1,15 +1,12 @@
 #include "client/cli/csv/csv_input.h"
 
-#include <fcntl.h>
-
 #include <CLI/CLI.hpp>
-#include <array>
 #include <deque>
+#include <new>
 
 #include "client/cli/command_builder.h"
 #include "client/cli/csv/csv_table.h"
 #include "client/cli/csv/time_zone.h"
-#include "client/cli/descriptor.h"
 #include "client/cli/input/line_names.h"
 #include "client/cli/input/record_parser.h"
 #include "client/cli/input_file.h"
@@ -21,7 +18,7 @@ namespace sedge::cli::csv {
 namespace {
 
 Result<TableOptions> table_options(const CsvArguments& arguments) {
-    TableOptions options{arguments.key_column, arguments.time_column, arguments.text_columns};
+    TableOptions options{arguments.key_column, arguments.time_column, arguments.clock_column, arguments.text_columns};
     if (arguments.separator) {
         const std::string separator = *arguments.separator == "tab" ? "\t" : unescaped_delimiter(*arguments.separator);
         if (separator.size() != 1 || !is_utf8(as_bytes(separator)) || separator.find_first_of("\"\r\n") == 0)
@@ -31,6 +28,7 @@ Result<TableOptions> table_options(const CsvArguments& arguments) {
     if (arguments.header_line == 0) return Status{ErrorCode::bad_request, "--header-line counts from 1"};
     options.header_line = arguments.header_line;
     options.data_line = arguments.data_line;
+    options.footer_lines = arguments.footer_lines.value_or(0);
     if (arguments.decimal)
         options.decimal_mark = arguments.decimal == "comma" ? DecimalMark::comma : DecimalMark::point;
     if (const auto& order = arguments.date_order)
@@ -43,23 +41,30 @@ Result<TableOptions> table_options(const CsvArguments& arguments) {
     return options;
 }
 
+Status too_much_csv() {
+    return {ErrorCode::record_too_large, "one command takes at most 256 MB of CSV; send it in parts"};
+}
+
+Status in_file(const std::string& file, const Status& failure) {
+    return {failure.code, shown_name(file) + ": " + failure.message};
+}
+
 class TableInput final : public ProduceInput {
   public:
     explicit TableInput(const ProduceArguments& arguments) : names_(arguments.files), parser_(arguments) {}
 
-    Status read_all(const TableOptions& options) {
-        std::size_t bytes_left = kMaxInputBytes;
+    Status read_all(const TableOptions& options, const WriteRules& rules) {
+        std::uint64_t known_bytes = 0;
+        for (const std::string& file : names_.files()) {
+            known_bytes += known_input_bytes(file);
+            if (known_bytes > kMaxInputBytes) return in_file(file, too_much_csv());
+        }
         for (std::uint64_t lines = 0; names_.has_next_file(); lines += tables_.back().last_line()) {
             const std::string& file = names_.begin_file(lines);
-            auto bytes = read_whole_input(file, bytes_left);
-            if (!bytes.ok() && bytes.status().code == ErrorCode::record_too_large)
-                bytes =
-                    Status{ErrorCode::record_too_large, "one command takes at most 256 MB of CSV; send it in parts"};
-            if (bytes.ok()) bytes_left -= bytes->size();
             Notes notes;
-            auto table = bytes.ok() ? Table::open(std::move(*bytes), options, notes) : bytes.status();
+            auto table = read_table(file, options, rules, notes);
             for (const std::string& note : notes) complain("note: " + shown_name(file) + ": " + note);
-            if (!table.ok()) return {table.status().code, shown_name(file) + ": " + table.status().message};
+            if (!table.ok()) return in_file(file, table.status());
             tables_.push_back(std::move(*table));
         }
         return {};
@@ -86,6 +91,23 @@ class TableInput final : public ProduceInput {
     bool has_failed() const override { return false; }
 
   private:
+    Result<Table> read_table(const std::string& file, const TableOptions& options, const WriteRules& rules,
+                             Notes& notes) try {
+        auto bytes = read_whole_input(file, bytes_left_);
+        if (!bytes.ok()) return bytes.status().code == ErrorCode::record_too_large ? too_much_csv() : bytes.status();
+        bytes_left_ -= bytes->size();
+        return Table::open(std::move(*bytes), options, notes, [&](JsonRecord record) {
+            Status status = rules.check(*parser_.adopt(std::move(record)));
+            if (status.code == ErrorCode::invalid_record)
+                status.message += options.key_column ? "; fill in its cell of " + quoted_cell(*options.key_column)
+                                                     : "; give --key-column";
+            return status;
+        });
+    } catch (const std::bad_alloc&) {
+        return Status{ErrorCode::record_too_large, "it does not fit this machine's memory; send it in parts"};
+    }
+
+    std::size_t bytes_left_ = kMaxInputBytes;
     LineNames names_;
     RecordParser parser_;
     std::deque<Table> tables_;  // those that have rows left
@@ -101,6 +123,9 @@ void add_input_options(CLI::App& produce_command, CsvArguments& arguments) {
     };
     add("--key-column", arguments.key_column, "NAME", "this column is each record's key")->excludes("--key");
     add("--time-column", arguments.time_column, "NAME", "this column is each record's timestamp");
+    add("--clock-column", arguments.clock_column, "NAME",
+        "the time of day, if --time-column has only the date (default: what the file shows)")
+        ->needs("--time-column");
     add("--time-zone", arguments.time_zone, "ZONE",
         "the zone of times that name none: Europe/Oslo, +01:00 or local (default: UTC)")
         ->needs("--time-column");
@@ -111,6 +136,9 @@ void add_input_options(CLI::App& produce_command, CsvArguments& arguments) {
         "the line with the columns' names (default: the first after titles)")
         ->transform(whole_number());
     add("--data-line", arguments.data_line, "N", "the line of the first record, below rows of units")
+        ->transform(whole_number());
+    add("--footer-lines", arguments.footer_lines, "N",
+        "leave out the last N lines of each file; blank ones do not count")
         ->transform(whole_number());
     add("--decimal", arguments.decimal, "point|comma", "the decimal mark, if the numbers do not show it")
         ->transform(CLI::IsMember({"point", "comma"}, CLI::ignore_case));
@@ -128,9 +156,12 @@ std::string check_options(const ProduceArguments& arguments) {
     return options.ok() ? "" : options.status().message;
 }
 
-Result<std::unique_ptr<ProduceInput>> read_tables(const ProduceArguments& arguments) {
+Result<std::unique_ptr<ProduceInput>> read_tables(const ProduceArguments& arguments, const WriteRules& rules) {
+    if (arguments.csv.time_column && !rules.keeps_timestamps())
+        complain("note: topic " + arguments.topic +
+                 " has timestamps=append, so the rows' times stay only in the values");
     auto input = std::make_unique<TableInput>(arguments);
-    if (Status status = input->read_all(*table_options(arguments.csv)); !status.ok()) return status;
+    if (Status status = input->read_all(*table_options(arguments.csv), rules); !status.ok()) return status;
     return std::unique_ptr<ProduceInput>(std::move(input));
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "client/cli/input/produce_input.h"
+#include "client/cli/input/write_rules.h"
 
 namespace CLI {
 class App;
@@ -17,6 +18,6 @@ std::string check_options(const ProduceArguments& arguments);
 
 // Reads and checks all files, so that a bad row sends nothing. Prints what it has assumed on stderr. `arguments` have
 // passed check_options(), and outlive the input.
-Result<std::unique_ptr<ProduceInput>> read_tables(const ProduceArguments& arguments);
+Result<std::unique_ptr<ProduceInput>> read_tables(const ProduceArguments& arguments, const WriteRules& rules);
 
 }  // namespace sedge::cli::csv

@@ -36,6 +36,8 @@ std::uint64_t line_at(std::string_view text, std::size_t at) {
 // Line by line, because an editor may have added lines in the other encoding.
 std::string convert_code_page(std::string_view bytes, Notes& notes) {
     std::string text;
+    const auto is_high = [](char each) { return static_cast<unsigned char>(each) >= 0x80; };
+    text.reserve(bytes.size() + 2 * static_cast<std::size_t>(std::ranges::count_if(bytes, is_high)));
     bool has_noted = false;
     for (std::size_t at = 0; at < bytes.size();) {
         const std::size_t end = std::min(bytes.find_first_of("\r\n", at), bytes.size() - 1) + 1;
@@ -49,6 +51,17 @@ std::string convert_code_page(std::string_view bytes, Notes& notes) {
         at = end;
     }
     return text;
+}
+
+// In pieces, because the decoder copies its input.
+std::optional<std::string> convert_wide_text(std::string_view bytes, const WideEncoding& wide) {
+    constexpr std::size_t kPieceBytes = 64U << 10;
+    WideTextDecoder decoder(wide);
+    std::string text;
+    text.reserve(bytes.size() / wide.unit_bytes + bytes.size() / 8);
+    for (std::size_t at = wide.mark_bytes; at < bytes.size(); at += kPieceBytes)
+        if (!decoder.decode(bytes.substr(at, kPieceBytes), text)) return std::nullopt;
+    return decoder.is_inside_character() ? std::nullopt : std::optional(std::move(text));
 }
 
 // The first rows that are not blank.
@@ -154,12 +167,11 @@ bool is_one_column(const Sample& sample) {
 Result<std::string> text_of_file(std::string bytes, Notes& notes) {
     if (Status status = check_is_no_archive(bytes); !status.ok()) return status;
     if (const WideEncoding wide = detect_wide_encoding(bytes); wide.name != nullptr) {
-        WideTextDecoder decoder(wide);
-        std::string text;
-        if (!decoder.decode(std::string_view(bytes).substr(wide.mark_bytes), text) || decoder.is_inside_character())
+        auto text = convert_wide_text(bytes, wide);
+        if (!text)
             return Status{ErrorCode::bad_request,
                           "it begins as " + std::string(wide.name) + ", but is not valid in that encoding"};
-        bytes = std::move(text);
+        bytes = std::move(*text);
     }
     bytes.erase(bytes.find_last_not_of("\x1a\0"sv) + 1);  // Ctrl-Z, or a logger's unused space
     if (const std::size_t zero = bytes.find('\0'); zero != std::string::npos)

@@ -18,6 +18,7 @@ Result<bool> RowReader::next(Row& row) {
     rest_ = without_byte_order_marks(rest_);
     if (rest_.empty()) return false;
     row.line = line_;
+    row.rest = rest_;
     row.cells.clear();
     for (;; rest_.remove_prefix(1)) {
         Status status = read_cell(row.cells.emplace_back());
@@ -93,6 +94,27 @@ std::string_view without_spaces(std::string_view cell) {
     for (cell = trimmed(cell); cell.starts_with(kNoBreakSpace);) cell = trimmed(cell.substr(kNoBreakSpace.size()));
     while (cell.ends_with(kNoBreakSpace)) cell = trimmed(cell.substr(0, cell.size() - kNoBreakSpace.size()));
     return cell;
+}
+
+std::vector<std::string> words_of(std::string_view name) {
+    const auto is_small = [](char each) { return each >= 'a' && each <= 'z'; };
+    const auto is_capital = [](char each) { return each >= 'A' && each <= 'Z'; };
+    const auto is_letter = [&](char each) {
+        return is_small(each) || is_capital(each) || static_cast<unsigned char>(each) >= 0x80;
+    };
+    std::vector<std::string> words;
+    char before = ' ';
+    for (const char each : name) {
+        if (is_letter(each) && (!is_letter(before) || (is_small(before) && is_capital(each)))) words.emplace_back();
+        if (is_letter(each)) words.back() += each;
+        before = each;
+    }
+    for (std::string& word : words) word = lower_case(word);
+    return words;
+}
+
+bool is_among(std::string_view word, std::initializer_list<std::string_view> words) {
+    return std::ranges::find(words, word) != words.end();
 }
 
 Status error_at(std::uint64_t line, const std::string& cause) {

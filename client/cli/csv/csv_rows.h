@@ -2,6 +2,8 @@
 #pragma once
 
 #include <cstdint>
+#include <initializer_list>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -18,10 +20,21 @@ using Notes = std::vector<std::string>;
 struct Row {
     std::uint64_t line = 0;  // on which it begins, from 1
     std::vector<std::string> cells;
+    std::string_view rest{};  // the text from this row on
 
     // The number of cells up to the last one that is not blank.
     std::size_t extent() const;
 };
+
+// A cell that a message names.
+struct Witness {
+    std::uint64_t line = 0;
+    std::string cell;
+};
+
+inline void keep_first(std::optional<Witness>& witness, std::uint64_t line, std::string_view cell) {
+    if (!witness) witness = Witness{line, std::string(cell)};
+}
 
 // `text` outlives it.
 class RowReader {
@@ -47,6 +60,9 @@ class RowReader {
 
 // Also without no-break spaces, which spreadsheets put around numbers.
 std::string_view without_spaces(std::string_view cell);
+// In lower case: "sensor" and "id" for "Sensor ID", "sensor_id" and "sensorId".
+std::vector<std::string> words_of(std::string_view name);
+bool is_among(std::string_view word, std::initializer_list<std::string_view> words);
 // "line N: " and the cause.
 Status error_at(std::uint64_t line, const std::string& cause);
 // In quotes, and shortened for a message.

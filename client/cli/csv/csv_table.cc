@@ -4,6 +4,8 @@
 #include <array>
 #include <set>
 
+#include "client/cli/csv/csv_footer.h"
+#include "client/cli/csv/time_columns.h"
 #include "schema/text/ascii.h"
 #include "schema/text/iso_time.h"
 
@@ -17,10 +19,8 @@ Status in_column(const std::string& name, Status failure) {
     return failure;
 }
 
-bool is_total(const Row& row) {
-    constexpr std::array<std::string_view, 7> kWords{"total", "totals", "sum", "summe", "gesamt", "average", "mean"};
-    const auto first = std::ranges::find_if(row.cells, [](const std::string& cell) { return !cell.empty(); });
-    return first != row.cells.end() && std::ranges::count(kWords, lower_case(first->substr(0, first->find(':')))) != 0;
+void add_column_notes(const std::string& name, const Notes& own, Notes& notes) {
+    for (const std::string& note : own) notes.push_back("column " + quoted_cell(name) + ", " + note);
 }
 
 // "Date Time, GMT+01:00"
@@ -32,26 +32,38 @@ bool names_offset(const std::string& name) {
 
 }  // namespace
 
-Table::Table(std::string text, const Layout& layout)
-    : text_(std::make_unique<const std::string>(std::move(text))), layout_(layout), reader_(*text_, layout.separator) {}
+Table::Table(std::string text, const Layout& layout, std::uint64_t footer_lines)
+    : text_(std::make_unique<const std::string>(std::move(text))),
+      layout_(layout),
+      footer_lines_(footer_lines),
+      reader_(*text_, layout.separator) {}
 
-Result<Table> Table::open(std::string bytes, const TableOptions& options, Notes& notes) {
+Result<Table> Table::open(std::string bytes, const TableOptions& options, Notes& notes, const RecordCheck& check) {
     auto text = text_of_file(std::move(bytes), notes);
     if (!text.ok()) return text.status();
+    remove_footer(*text, options.footer_lines, notes);
     const auto layout = find_layout(*text, options.separator, options.header_line, notes);
     if (!layout.ok()) return layout.status();
     if (layout->header_line == 0) return Status{ErrorCode::bad_request, "it has no header row"};
-    Table table(std::move(*text), *layout);
+    Table table(std::move(*text), *layout, options.footer_lines);
     if (Status status = table.read_header(options.data_line); !status.ok()) return status;
     const auto surveys = table.survey_rows();
     if (!surveys.ok()) return surveys.status();
     Status status = table.name_columns(*surveys, notes);
     if (status.ok()) status = table.find_named_columns(options);
-    if (status.ok() && !options.data_line) status = table.check_rows_are_records(notes);
+    if (!status.ok()) return status;
+    table.pair_time_columns(*surveys, notes);
+    table.choose_kinds(*surveys, notes);
+    status = table.check_rows_are_records(options.data_line.has_value(), notes);
     if (status.ok()) status = table.choose_readings(*surveys, options, notes);
-    if (status.ok()) status = table.check_times(options, notes);
+    if (status.ok()) status = table.check_records(check, notes);
     if (!status.ok()) return status;
     return table;
+}
+
+Status Table::with_footer_advice(const Row& row, Status failure) const {
+    if (row.line > first_line_) failure.message += footer_advice(row.rest, footer_lines_);
+    return failure;
 }
 
 Status Table::read_header(std::optional<std::uint64_t> data_line) {
@@ -90,8 +102,9 @@ Result<std::vector<ColumnSurvey>> Table::survey_rows() {
     RowReader reader = reader_;
     for (Row row;; last_line_ = row.line) {
         const Result<bool> has_row = next_row(reader, row);
-        if (!has_row.ok()) return has_row.status();
+        if (!has_row.ok()) return with_footer_advice(row, has_row.status());
         if (!*has_row) return surveys;
+        first_line_ = std::min(first_line_, row.line);
         for (std::size_t i = 0; i < surveys.size(); ++i)
             if (const std::string_view cell = without_spaces(row.cells[i]); !cell.empty())
                 surveys[i].add(row.line, cell);
@@ -109,7 +122,7 @@ Status Table::name_columns(const std::vector<ColumnSurvey>& surveys, Notes& note
         }
         if (!name.empty() && !names.insert(name).second)
             return error_at(header_.line, "two columns are named " + quoted_cell(name) + "; rename one");
-        columns_.push_back({std::move(name), {surveys[i].kind()}});
+        columns_.push_back({std::move(name), {}});
     }
     return {};
 }
@@ -127,8 +140,9 @@ Result<std::size_t> Table::column_named(const std::string& name) const {
 }
 
 Status Table::find_named_columns(const TableOptions& options) {
-    for (const auto& [name, index] :
-         {std::pair{&options.key_column, &key_column_}, {&options.time_column, &time_column_}}) {
+    for (const auto& [name, index] : {std::pair{&options.key_column, &key_column_},
+                                      {&options.time_column, &time_column_},
+                                      {&options.clock_column, &clock_column_}}) {
         if (!*name) continue;
         const auto found = column_named(**name);
         if (!found.ok()) return found.status();
@@ -137,11 +151,37 @@ Status Table::find_named_columns(const TableOptions& options) {
     for (const std::string& name : options.text_columns) {
         const auto found = column_named(name);
         if (!found.ok()) return found.status();
-        columns_[*found].reading.kind = ColumnKind::text;
+        columns_[*found].is_kept_as_text = true;
     }
-    if (time_column_ && columns_[*time_column_].reading.kind != ColumnKind::number)
-        columns_[*time_column_].reading.kind = ColumnKind::date;
     return {};
+}
+
+void Table::pair_time_columns(const std::vector<ColumnSurvey>& surveys, Notes& notes) {
+    if (time_column_ && !clock_column_) {
+        std::vector<std::string> names(columns_.size());
+        std::ranges::transform(columns_, names.begin(),
+                               [](const Column& each) { return each.is_kept_as_text ? "" : each.name; });
+        const TimeColumns found = find_time_columns(*time_column_, names, surveys, notes);
+        time_column_ = found.time;
+        clock_column_ = found.clock;
+    }
+    if (clock_column_) widest_clock_bytes_ = surveys[*clock_column_].widest_bytes();
+}
+
+void Table::choose_kinds(const std::vector<ColumnSurvey>& surveys, Notes& notes) {
+    for (std::size_t i = 0; i < columns_.size(); ++i) {
+        Column& column = columns_[i];
+        Notes own;
+        if (i == time_column_) {
+            column.reading.kind = surveys[i].kind() == ColumnKind::number && !column.is_kept_as_text
+                                      ? ColumnKind::number
+                                      : ColumnKind::date;
+        } else if (!column.is_kept_as_text && i != clock_column_) {
+            column.reading.kind = choose_kind(surveys[i], column.name, i == key_column_, own);
+            column.has_codes = column.reading.kind != surveys[i].kind();
+        }
+        add_column_notes(column.name, own, notes);
+    }
 }
 
 // Words stand where the other rows have numbers or dates, and nothing suggests a record whose readings are missing.
@@ -153,7 +193,8 @@ bool Table::looks_like_heading(const Row& row) const {
         const ColumnKind kind = columns_[i].reading.kind;
         if (cell.empty() || marks_missing_value(cell)) continue;
         if (is_number_or_date(cell)) return false;
-        if (kind == ColumnKind::number || kind == ColumnKind::date)
+        if (columns_[i].has_codes && cell.find_first_of("0123456789") != std::string_view::npos) return false;
+        if (kind == ColumnKind::number || kind == ColumnKind::date || columns_[i].has_codes)
             words.insert(cell);
         else
             has_own_text = true;
@@ -161,16 +202,24 @@ bool Table::looks_like_heading(const Row& row) const {
     return columns_.size() > 1 && words.size() > (has_own_text ? 1U : 0U);
 }
 
-Status Table::check_rows_are_records(Notes& notes) const {
+Status Table::check_rows_are_records(bool has_data_line, Notes& notes) const {
     RowReader reader = reader_;
+    std::optional<Row> footer;  // the first of the last rows that look like one
     for (Row row; *next_row(reader, row);) {
-        if (looks_like_heading(row))
-            return error_at(row.line,
-                            "the row has words where the others have numbers or dates; if it is the header, "
-                            "give --header-line, and otherwise --data-line with the first record's line");
-        if (row.line == last_line_ && is_total(row))
-            notes.push_back("line " + std::to_string(row.line) + " looks like a total, and is a record all the same");
+        if (!has_data_line && looks_like_heading(row))
+            return with_footer_advice(
+                row, error_at(row.line,
+                              "the row has words where the others have numbers or dates; if it is the header, "
+                              "give --header-line, and otherwise --data-line with the first record's line"));
+        if (!looks_like_total(row) && !looks_like_closing_remark(row))
+            footer.reset();
+        else if (!footer)
+            footer = row;
     }
+    if (footer && footer->line > first_line_)
+        notes.push_back("line " + std::to_string(footer->line) + " looks like a " +
+                        (looks_like_total(*footer) ? "total" : "remark") + ", and is a record all the same" +
+                        footer_advice(footer->rest, footer_lines_));
     return {};
 }
 
@@ -187,51 +236,86 @@ Status Table::choose_readings(const std::vector<ColumnSurvey>& surveys, const Ta
         const auto reading = choose_reading(column.reading.kind, surveys[i], hints, own);
         if (!reading.ok()) return in_column(column.name, reading.status());
         column.reading = *reading;
-        for (const std::string& note : own) notes.push_back("column " + quoted_cell(column.name) + ", " + note);
+        add_column_notes(column.name, own, notes);
+        if (i == time_column_) clock_.emplace(options.zone, reading->order, reading->mark);
     }
     return {};
 }
 
-Status Table::check_times(const TableOptions& options, Notes& notes) {
-    if (!time_column_) return {};
-    const Column& column = columns_[*time_column_];
-    RowClock clock = clock_.emplace(options.zone, column.reading.order, column.reading.mark);
+Status Table::check_records(const RecordCheck& check, Notes& notes) const {
+    std::optional<RowClock> clock = clock_;
     RowReader reader = reader_;
     for (Row row; *next_row(reader, row);) {
-        const std::string_view cell = without_spaces(row.cells[*time_column_]);
-        const auto time = clock.read(cell);
-        if (!time.ok()) return in_column(column.name, error_at(row.line, time.status().message));
-        if (row.line == last_line_ && time->iso_text.empty())
-            notes.push_back("its last time, " + quoted_cell(cell) + ", is read as " + format_iso_time(time->unix_ms));
+        const Result<RowTime> time = clock ? time_of(row, *clock) : RowTime{};
+        if (!time.ok() && row.line == first_line_ && std::ranges::none_of(row.cells, is_number_or_date))
+            return Status{
+                time.status().code,
+                time.status().message + "; if the row has units, give --data-line with the first record's line"};
+        if (!time.ok()) return with_footer_advice(row, time.status());
+        if (clock && row.line == last_line_) note_last_time(row, *time, notes);
+        if (const Status status = check ? check(record_of(row, *time)) : Status{}; !status.ok())
+            return row.line == last_line_ ? with_footer_advice(row, error_at(row.line, status.message))
+                                          : error_at(row.line, status.message);
     }
-    if (!clock.has_assumed_utc()) return {};
-    if (names_offset(column.name))
-        return error_at(header_.line, "the name " + quoted_cell(column.name) + " has a zone; give it with --time-zone");
+    return clock && clock->has_assumed_utc() ? check_utc_is_meant(notes) : Status{};
+}
+
+Result<RowTime> Table::time_of(const Row& row, RowClock& clock) const {
+    const std::string_view cell = without_spaces(row.cells[*time_column_]);
+    auto time = clock_column_ ? clock.read(cell, without_spaces(row.cells[*clock_column_]), widest_clock_bytes_)
+                              : clock.read(cell);
+    if (time.ok()) return time;
+    return Status{ErrorCode::bad_request,
+                  time_columns_in_words() + ", " + error_at(row.line, time.status().message).message};
+}
+
+std::string Table::time_columns_in_words() const {
+    const std::string first = quoted_cell(columns_[*time_column_].name);
+    return clock_column_ ? "columns " + first + " and " + quoted_cell(columns_[*clock_column_].name)
+                         : "column " + first;
+}
+
+void Table::note_last_time(const Row& row, const RowTime& time, Notes& notes) const {
+    if (clock_column_)
+        notes.push_back("the " + time_columns_in_words() + " make its times; the last is " + time.iso_text);
+    else if (time.iso_text.empty())
+        notes.push_back("its last time, " + quoted_cell(without_spaces(row.cells[*time_column_])) + ", is read as " +
+                        format_iso_time(time.unix_ms));
+}
+
+Status Table::check_utc_is_meant(Notes& notes) const {
+    for (const auto& column : {time_column_, clock_column_})
+        if (column && names_offset(columns_[*column].name))
+            return error_at(header_.line, "the name " + quoted_cell(columns_[*column].name) +
+                                              " has a zone; give it with --time-zone");
     notes.emplace_back("its times have no zone, and are read as UTC; see --time-zone");
     return {};
+}
+
+JsonRecord Table::record_of(const Row& row, const RowTime& time) const {
+    JsonRecord record;
+    if (time_column_) record.timestamp_ms = time.unix_ms;
+    JsonNode object{JsonNode::Kind::object, {}, {}, {}};
+    object.children.reserve(columns_.size());
+    for (std::size_t i = 0; i < columns_.size(); ++i) {
+        const Column& column = columns_[i];
+        if (column.name.empty()) continue;
+        const bool is_whole_time = i == time_column_ && !clock_column_ && !time.iso_text.empty();
+        JsonNode node = is_whole_time ? JsonNode{JsonNode::Kind::string, {}, time.iso_text, {}}
+                                      : column.reading.node_of(row.cells[i]);
+        const std::string_view cell = without_spaces(row.cells[i]);
+        if (i == key_column_ && !cell.empty()) record.key = cell;
+        node.name = column.name;
+        object.children.push_back(std::move(node));
+    }
+    record.value = compact_json(object);
+    return record;
 }
 
 std::optional<Table::Entry> Table::next() {
     Row row;
     if (!*next_row(reader_, row)) return std::nullopt;
-    Entry entry{row.line, {}};
-    JsonNode object{JsonNode::Kind::object, {}, {}, {}};
-    for (std::size_t i = 0; i < columns_.size(); ++i) {
-        const Column& column = columns_[i];
-        if (column.name.empty()) continue;
-        JsonNode node = column.reading.node_of(row.cells[i]);
-        const std::string_view cell = without_spaces(row.cells[i]);
-        if (i == key_column_ && !cell.empty()) entry.record.key = cell;
-        if (i == time_column_) {
-            RowTime time = *clock_->read(cell);
-            entry.record.timestamp_ms = time.unix_ms;
-            if (!time.iso_text.empty()) node = {JsonNode::Kind::string, {}, std::move(time.iso_text), {}};
-        }
-        node.name = column.name;
-        object.children.push_back(std::move(node));
-    }
-    entry.record.value = compact_json(object);
-    return entry;
+    return Entry{row.line, record_of(row, clock_ ? *time_of(row, *clock_) : RowTime{})};
 }
 
 }  // namespace sedge::cli::csv

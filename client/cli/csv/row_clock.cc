@@ -38,9 +38,27 @@ Result<RowTime> RowClock::read(std::string_view cell) {
     if (cell.empty()) return Status{ErrorCode::bad_request, "the time is missing"};
     if (auto spelled = iso_time_of(cell, order_)) return read_spelled(std::move(*spelled));
     if (const auto number = json_number(cell, mark_)) return read_unix_time(cell, *number);
+    if (iso_clock_of(cell))
+        return wrong_time(cell,
+                          "has no valid date; name the dates with --time-column, and this column with --clock-column");
     const bool has_zone = cell.ends_with('Z') || cell.find('+') != std::string_view::npos || cell.ends_with(']');
     if (const auto rare = parse_iso_time(cell); rare && (has_zone || !zone_)) return RowTime{*rare, std::string(cell)};
     return wrong_time(cell, "is no valid date and time; write it as 2025-03-01 12:00:00, and a zone as +01:00");
+}
+
+Result<RowTime> RowClock::read(std::string_view date_cell, std::string_view clock_cell,
+                               std::size_t widest_clock_bytes) {
+    if (date_cell.empty()) return Status{ErrorCode::bad_request, "the date is missing"};
+    auto day = iso_time_of(date_cell, order_);
+    if (!day) day = iso_day_of_digits(date_cell);
+    if (!day) return wrong_time(date_cell, "is no valid date; write it as 2025-03-01");
+    if (!day->is_whole_day()) return wrong_time(date_cell, "has a time of day already; leave out --clock-column");
+    if (clock_cell.empty()) return Status{ErrorCode::bad_request, "the time of day is missing"};
+    auto clock = iso_clock_of(clock_cell);
+    if (!clock) clock = iso_clock_of_number(clock_cell, widest_clock_bytes);
+    if (!clock) return wrong_time(clock_cell, "is no valid time of day; write it as 13:05:00");
+    auto time = on_day(std::move(day->date), std::move(*clock));
+    return time ? read_spelled(std::move(*time)) : wrong_time(date_cell, "is before 1970");
 }
 
 Result<RowTime> RowClock::read_spelled(IsoTime time) {

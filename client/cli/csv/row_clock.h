@@ -25,6 +25,8 @@ class RowClock {
 
     // A time in the hour that repeats when summer time ends is the earlier one, until the rows' clock has gone back.
     Result<RowTime> read(std::string_view cell);
+    // The same for a date and a time of day in two cells. See iso_clock_of_number() for `widest_clock_bytes`.
+    Result<RowTime> read(std::string_view date_cell, std::string_view clock_cell, std::size_t widest_clock_bytes);
     // A time of day had no zone, and none was given.
     bool has_assumed_utc() const { return has_assumed_utc_; }
 

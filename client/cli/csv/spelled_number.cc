@@ -71,6 +71,26 @@ std::optional<std::string> json_number(std::string_view cell, DecimalMark mark) 
     return scanner.rest().empty() ? std::optional(number) : std::nullopt;
 }
 
+bool has_bare_exponent(std::string_view cell) {
+    CellScanner scanner(cell);
+    return !scanner.digits().empty() && scanner.any_of("eE").size() == 1 && !scanner.digits().empty() &&
+           scanner.rest().empty();
+}
+
+bool is_plain_integer(std::string_view cell) {
+    CellScanner scanner(cell);
+    scanner.take("-");
+    const std::string_view digits = scanner.digits();
+    return !digits.empty() && scanner.rest().empty() && (digits.front() != '0' || cell == "0");
+}
+
+bool exceeds_double(std::string_view cell) {
+    constexpr std::string_view kLargestExact = "9007199254740992";
+    if (cell.starts_with('-')) cell.remove_prefix(1);
+    return (cell.size() > kLargestExact.size() || (cell.size() == kLargestExact.size() && cell > kLargestExact)) &&
+           is_plain_integer(cell);
+}
+
 bool has_leading_zero(std::string_view cell) {
     return cell.size() > 1 && cell.front() == '0' && CellScanner(cell).digits().size() == cell.size();
 }

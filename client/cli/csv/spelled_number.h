@@ -14,6 +14,12 @@ enum class DecimalMark : char { point = '.', comma = ',' };
 // an apostrophe may separate thousands. Codes are not numbers: 007, +4712345678, 192.168.100.200.
 std::optional<std::string> json_number(std::string_view cell, DecimalMark mark);
 
+// 12E3 may be a number, or hexadecimal. A program that prints an exponent also prints a decimal mark or a sign.
+bool has_bare_exponent(std::string_view cell);
+// A whole number as JSON writes it.
+bool is_plain_integer(std::string_view cell);
+// A whole number above 2^53, which a reader that uses doubles rounds.
+bool exceeds_double(std::string_view cell);
 // True for digits with a zero in front, such as 007.
 bool has_leading_zero(std::string_view cell);
 

@@ -6,12 +6,14 @@
 
 #include "client/cli/csv/cell_scanner.h"
 #include "schema/text/ascii.h"
+#include "schema/text/iso_time.h"
 #include "schema/util/quantity.h"
 
 namespace sedge::cli::csv {
 namespace {
 
 constexpr std::size_t kLongestDateCell = 64;
+constexpr std::string_view kEndOfDay = "T24:00:00";
 constexpr std::array<std::string_view, 12> kMonthNames{"january",   "february", "march",    "april",
                                                        "may",       "june",     "july",     "august",
                                                        "september", "october",  "november", "december"};
@@ -100,12 +102,19 @@ std::optional<std::string> take_iso_date(CellScanner& scanner, DateOrder order) 
     return std::to_string(year) + "-" + padded_to_two(digits->month) + "-" + padded_to_two(digits->day);
 }
 
-// "9:05", "09:05:30,25", "9:05 pm".
+// "9:05", "09:05:30,25", "9:05 pm", "09.05.30", "9h05", "09:05:30:250", "24:00".
 std::optional<std::string> take_iso_clock(CellScanner& scanner) {
     const std::string_view hour_digits = scanner.digits();
-    const std::string_view minute = scanner.take(":") ? scanner.digits() : "";
-    const std::string_view second = scanner.take(":") ? scanner.digits() : "00";
-    std::string_view fraction = scanner.take(".") || scanner.take(",") ? scanner.digits() : "";
+    const std::string_view mark = scanner.any_of(":.h");
+    if (mark.size() != 1) return std::nullopt;
+    const std::string_view minute = scanner.digits();
+    const bool has_second = scanner.take(mark);
+    if (mark == "." && !has_second) return std::nullopt;  // it may count hours
+    const std::string_view second = has_second ? scanner.digits() : "00";
+    const bool has_ms = scanner.take(":");
+    std::string_view fraction = has_ms || scanner.take(".") || scanner.take(",") ? scanner.digits() : "";
+    // A spreadsheet shows only minutes and seconds as 05:30.2.
+    if ((has_ms && fraction.size() != 3) || (!has_second && !fraction.empty())) return std::nullopt;
     fraction = fraction.substr(0, fraction.find_last_not_of('0') + 1);
     if (!is_one_or_two(hour_digits) || minute.size() != 2 || second.size() != 2) return std::nullopt;
     scanner.any_of(" ");
@@ -116,6 +125,7 @@ std::optional<std::string> take_iso_clock(CellScanner& scanner) {
         if (hour < 1 || hour > 12) return std::nullopt;
         hour = hour % 12 + (is_afternoon ? 12 : 0);
     }
+    if (hour == 24 && minute == "00" && second == "00" && fraction.empty()) return std::string(kEndOfDay);
     if (hour > 23 || minute > "59" || second > "60") return std::nullopt;
     return "T" + padded_to_two(std::to_string(hour)) + ":" + std::string(minute) + ":" + std::string(second) +
            (fraction.empty() ? "" : ".") + std::string(fraction);
@@ -135,6 +145,13 @@ std::optional<std::string> take_iso_zone(CellScanner& scanner) {
     return offset == "00:00" ? "Z" : std::string(sign) + offset;
 }
 
+std::optional<IsoTime> read_clock_and_zone(CellScanner scanner) {
+    auto time = take_iso_clock(scanner);
+    auto zone = take_iso_zone(scanner);
+    if (!time || !zone || !scanner.rest().empty()) return std::nullopt;
+    return IsoTime{{}, std::move(*time), std::move(*zone)};
+}
+
 }  // namespace
 
 std::optional<IsoTime> iso_time_of(std::string_view cell, DateOrder order) {
@@ -145,10 +162,42 @@ std::optional<IsoTime> iso_time_of(std::string_view cell, DateOrder order) {
     if (!date) return std::nullopt;
     if (scanner.rest().empty()) return IsoTime{std::move(*date), {}, {}};
     if (scanner.any_of("t ,_").empty()) return std::nullopt;
-    auto time = take_iso_clock(scanner);
-    auto zone = take_iso_zone(scanner);
-    if (!time || !zone || !scanner.rest().empty()) return std::nullopt;
-    return IsoTime{std::move(*date), std::move(*time), std::move(*zone)};
+    auto clock = read_clock_and_zone(scanner);
+    return clock ? on_day(std::move(*date), std::move(*clock)) : std::nullopt;
+}
+
+std::optional<IsoTime> iso_day_of_digits(std::string_view cell) {
+    if (cell.size() != 8 || CellScanner(cell).digits() != cell) return std::nullopt;
+    return iso_time_of(std::string(cell).insert(6, "-").insert(4, "-"), DateOrder::ymd);
+}
+
+std::optional<IsoTime> iso_clock_of(std::string_view cell) {
+    if (cell.size() > kLongestDateCell) return std::nullopt;
+    const std::string lower = lower_case(cell);
+    CellScanner scanner(lower);
+    // Spreadsheets and databases export a time of day with their day zero.
+    for (const std::string_view day : {"1899-12-30", "1899-12-31", "12/30/1899", "30/12/1899", "30.12.1899"})
+        if (scanner.take(day)) scanner.any_of("t ");
+    return read_clock_and_zone(scanner);
+}
+
+std::optional<IsoTime> iso_clock_of_number(std::string_view cell, std::size_t widest_bytes) {
+    constexpr std::size_t kClockDigits = 6;
+    if (CellScanner(cell).digits() != cell)
+        return cell.size() <= 5 ? iso_clock_of(std::string(cell) + ".00") : std::nullopt;
+    if (cell.empty() || cell.size() > widest_bytes || widest_bytes > kClockDigits) return std::nullopt;
+    std::string digits = std::string(widest_bytes + widest_bytes % 2 - cell.size(), '0').append(cell);
+    digits.resize(kClockDigits, '0');
+    return iso_clock_of(digits.insert(4, ":").insert(2, ":"));
+}
+
+std::optional<IsoTime> on_day(std::string date, IsoTime clock) {
+    constexpr std::uint64_t kOneDayMs = 86'400'000;
+    clock.date = std::move(date);
+    if (clock.time != kEndOfDay) return clock;
+    const auto start_ms = parse_iso_time(clock.date);
+    if (!start_ms) return std::nullopt;
+    return IsoTime{format_iso_time(*start_ms + kOneDayMs).substr(0, clock.date.size()), "T00:00:00", clock.zone};
 }
 
 }  // namespace sedge::cli::csv

@@ -3,11 +3,13 @@
 import csv
 import io
 import json
+import subprocess
 
 import msgpack
 import pytest
 
 from harness import Sedge
+from harness.users import add_user
 
 NOON_MS = 1_740_830_400_000  # 2025-03-01T12:00:00Z
 
@@ -63,8 +65,69 @@ def test_a_row_that_the_topic_rejects_is_named_by_its_line(sedge, tmp_path):
     (tmp_path / "one.csv").write_text('k,v\na,"two\nlines"\n')
     (tmp_path / "two.csv").write_text("v,k\n\nx,\ny,b\n")
     done = send(sedge, "one.csv", "two.csv", "--key-column", "k", ok=False)
-    assert done.returncode == 5 and b"line 3 of two.csv" in done.stderr
-    assert [key for _, key, _ in stored(sedge)] == ["a", "b"]
+    assert done.returncode == 2 and b"two.csv: line 3: topic t is compacted" in done.stderr
+    assert b"give --key-column" in send(sedge, "one.csv", ok=False).stderr
+    assert stored(sedge) == []
+
+
+@pytest.mark.parametrize(("limit", "most"), [("1KB", 1 << 10), ("4MB", 4 << 20)])
+def test_rows_near_the_size_limit_are_all_stored_or_none(sedge, limit, most):
+    sedge.run("topic", "alter", "t", f"max_batch_bytes={limit}", "stamp_writer=true", "timestamps=append")
+    tables = (b"a,b\nx,1\n" + b"x" * size + b",2\n" for size in range(most - 300, most, 20))
+    codes = [send(sedge, "-H", "site=oslo", stdin=each, ok=False).returncode for each in tables]
+    assert set(codes) == {0, 2} and len(stored(sedge)) == 2 * codes.count(0)
+
+
+def test_a_key_of_another_partition_sends_nothing(sedge):
+    sedge.run("topic", "delete", "t")
+    sedge.run("topic", "create", "t", "-p", 2, "-c", "cleanup=compact", "-c", "partitions_fixed=true")
+    rows = b"k,v\n" + b"".join(b"key%d,1\n" % n for n in range(20))
+    done = send(sedge, "--key-column", "k", "-p", 0, stdin=rows, ok=False)
+    assert done.returncode == 2 and b"leave out -p" in done.stderr and stored(sedge) == []
+    send(sedge, "--key-column", "k", stdin=rows)
+
+
+def test_a_key_that_the_user_may_not_write_sends_nothing(new_node, keys):
+    node = new_node(keys=keys).start()
+    admin, ann = Sedge(node), Sedge(node, keys=add_user([node], "ann", ()))
+    admin.run("topic", "create", "t", "-p", 4)
+    admin.run("acl", "allow", "*", "write", "--topic", "t", "--key", "{user}/#")
+    own, mixed = b"k,v\nann/a,1\n", b"k,v\nann/a,1\nbob/a,2\nann/b,3\n"
+    done = send(ann, "--key-column", "k", stdin=mixed, ok=False)
+    assert done.returncode == 2 and b"line 3: this user may not write the key 'bob/a'" in done.stderr
+    assert stored(admin) == []
+    send(ann, "--key-column", "k", stdin=own)
+    send(admin, "--key-column", "k", stdin=mixed)
+    admin.run("acl", "allow", "ann", "write", "--topic", "t")
+    send(ann, "--key-column", "k", stdin=mixed)
+
+
+def test_a_loggers_export(sedge):
+    export = b"Probe;Day;At\r\n3E12;01.03.2025;1300\r\nEND;1\r\n"
+    columns = ("--key-column", "probe", "--time-column", "day", "--clock-column", "at", "--time-zone", "Europe/Oslo")
+    assert b"--footer-lines 1" in send(sedge, *columns, stdin=export, ok=False).stderr
+    send(sedge, *columns, "--footer-lines", 1, stdin=export)
+    assert stored(sedge) == [(NOON_MS, "3E12", {"Probe": "3E12", "Day": "2025-03-01", "At": "1300"})]
+    sedge.run("topic", "alter", "t", "timestamps=append")
+    assert b"timestamps=append" in send(sedge, *columns, "--footer-lines", 1, stdin=export).stderr
+
+
+@pytest.mark.parametrize(
+    ("memory_mb", "script", "code", "said"),
+    [
+        (200, '"$@" large large', 2, b"at most 256 MB"),
+        (200, 'truncate -s 5G large; "$@" <large', 2, b"at most 256 MB"),
+        (200, '"$@" large', 2, b"memory"),
+        (200, 'cat large | "$@"', 2, b"memory"),
+        (600, 'cat large large | "$@"', 2, b"at most 256 MB"),
+        (600, 'cat large | "$@"', 0, b"1 records"),
+    ],
+)
+def test_large_input_on_a_small_machine(sedge, memory_mb, script, code, said):
+    setup = f"printf 'a,b\\n1,2\\n' >large; truncate -s 250M large; ulimit -v {memory_mb << 10}; "
+    command = ["sh", "-c", setup + script, "sh", *sedge.command("produce", "t", "--input", "csv")]
+    done = subprocess.run(command, capture_output=True, timeout=120, check=False)
+    assert done.returncode == code and said in done.stderr
 
 
 def test_mistakes_are_named(sedge):

@@ -158,6 +158,107 @@ TEST_CASE("a cell that is no time is refused", "[csv_table]") {
     CHECK_THAT(values_of_file("t,v\n" + cell + ",1\n", {.time_column = "t"}).at(0), Catch::Contains(cause));
 }
 
+TEST_CASE("a date and a time of day in two columns make one timestamp", "[csv_table]") {
+    const std::string file =
+        GENERATE(as<std::string>(), "t;Time\n2025-03-14;21:05", "Uhrzeit;v;t\n21:05:00,000;1;14.03.2025",
+                 "t;Local time\n3/14/25;9:05 PM", "t;Aika\n14.3.2025;21.05.00", "t;Heure\n14/03/2025;21h05",
+                 "t;time\n20250314;21:05:00:000", "t;time\n2025-03-14 00:00:00;1899-12-30 21:05:00",
+                 "t;time\n2025-03-14;22:05+01:00", "t;time\n2025-03-13;24:00-21:05", "day;t\n2025-03-14;21:05",
+                 "t;Run time;Time\n2025-03-14;01:00;21:05", "t;Время\n2025-03-14;21:05\n2025-03-14;21:06");
+    INFO(file);
+    CHECK(timestamps_of_file(file).at(0) == 1'741'986'300'000);
+    CHECK_THAT(
+        notes_on_file(file, {.time_column = "t", .date_order = file.ends_with("PM") ? DateOrder::mdy : DateOrder::dmy}),
+        Catch::Contains("make its times"));
+}
+
+TEST_CASE("a column that may be no time of day is named, and not used", "[csv_table]") {
+    const auto [file, name] = GENERATE(table<std::string, std::string>({
+        {"t,Sunrise\n2025-03-14,06:40\n2025-03-15,06:37", "'Sunrise'"},
+        {"t,Duration\n2025-03-14,06:40\n2025-03-14,06:37", "'Duration'"},
+        {"t,From,To\n2025-03-14,06:00,07:00\n2025-03-14,07:00,08:00", "'From'"},
+        {"t,Time\n2025-03-14,640", "'Time'"},
+        {"t,v\n2025-03-14,1\n2025-03-14,2", "a column"},
+    }));
+    INFO(file);
+    CHECK(timestamps_of_file(file).at(0) % 86'400'000 == 0);
+    CHECK_THAT(notes_on_file(file, {.time_column = "t"}), Catch::Contains("midnight; if " + name));
+}
+
+TEST_CASE("the user may name the time of day, or exclude it", "[csv_table]") {
+    const TableOptions options{.time_column = "t", .clock_column = "c"};
+    const auto last_of = [&](const std::string& first, const std::string& last) {
+        return notes_on_file("t,c\n2025-03-14," + first + "\n2025-03-14," + last, options);
+    };
+    CHECK_THAT(last_of("23", "9"), Catch::EndsWith("14T09:00:00Z"));
+    CHECK_THAT(last_of("930", "9"), Catch::EndsWith("14T00:09:00Z"));
+    CHECK_THAT(last_of("0", "93005"), Catch::EndsWith("14T09:30:05Z"));
+    CHECK_THAT(last_of("9.30", "24.00"), Catch::EndsWith("15T00:00:00Z"));
+    for (const std::string cell : {"", "25:00", "0.4166", "9.5", "05:30.2"})
+        CHECK_THAT(values_of_file("t,c,v\n2025-03-14," + cell + ",1", options).at(0), Catch::Contains("time of day"));
+    CHECK_THAT(values_of_file("t,c\n2025-03-14 10:00,11:00", options).at(0), Catch::Contains("already"));
+    CHECK_THAT(values_of_file("t,Time (GMT+1)\n2025-03-14,11:00", {.time_column = "t"}).at(0),
+               Catch::Contains("--time-zone"));
+    CHECK(notes_on_file("t,time\n2025-03-14,11:00", {.time_column = "t", .text_columns = {"time"}}).empty());
+}
+
+TEST_CASE("codes that look like numbers stay text", "[csv_table]") {
+    const auto [name, first, second] = GENERATE(table<std::string, std::string, std::string>({
+        {"a", "12E3", "47"},
+        {"a", "1e10", "4711"},
+        {"a", "1E5", "7B"},
+        {"a", "0E1", "5"},
+        {"Firmware", "1.10", "1.9"},
+        {"version", "10.11.12", "10.11.13"},
+        {"sensorId", "4711", "7B2F"},
+        {"ICCID", "89470000000000000012", "1"},
+        {"Part no.", "100.200", "100.300"},
+        {"phone", "912 345 678", "+47"},
+    }));
+    const auto value_with = [](const std::string& column, const std::string& cell) {
+        return "{\"" + column + "\":\"" + cell + R"(","v":1})";
+    };
+    const std::string rows = ",v\n" + first + ",1\n" + second + ",1\n";
+    CHECK(values_of_file(name + rows) == Values{value_with(name, first), value_with(name, second)});
+    CHECK_THAT(notes_on_file(name + rows), Catch::Contains("looks like a code"));
+    if (name != "version") CHECK(values_of_file("k" + rows, {.key_column = "k"}).at(0) == value_with("k", first));
+}
+
+TEST_CASE("a row of units is told from a code without its reading", "[csv_table]") {
+    CHECK_THAT(values_of_file("id,temp\nnr,°C\n1,21\n2,22\n").at(0), Catch::Contains("--data-line"));
+    CHECK_THAT(values_of_file("t,v\n,-\n2025-03-01,2\n", {.time_column = "t"}).at(0), Catch::Contains("--data-line"));
+    CHECK(values_of_file("id,temp\n7B2F,\n1000,21\n2000,22\n").size() == 3);
+}
+
+TEST_CASE("numbers that look like codes stay numbers", "[csv_table]") {
+    CHECK(values_of_file("id,a,b,c,NO\n12,1E3,1e6,1E+10,1.10\n13,2.5E3,20,2E-10,1.9\n", {.key_column = "id"}).at(0) ==
+          R"({"id":12,"a":1e3,"b":1e6,"c":1e10,"NO":1.10})");
+    CHECK_THAT(notes_on_file("a\n1e6\n20\n"), Catch::Contains("--text-column"));
+    CHECK_THAT(notes_on_file("a\n9007199254740993\n"), Catch::Contains("--text-column"));
+    CHECK(notes_on_file("a,b\n9007199254740992,1E3\n1,2.5E3\n").empty());
+}
+
+TEST_CASE("the advice for a footer leaves out exactly the footer", "[csv_table]") {
+    const auto [footer, lines] = GENERATE(table<std::string, std::uint64_t>({
+        {"ROWS;2\r\n", 1},
+        {"\r\nEnd of report;;\r\n;;\r\n\r\n", 1},
+        {"Min;;1\nMax;;2", 2},
+        {"\"Plant\" export\n\nPage 1\n\x1a", 2},
+        {"signed;by;Kim\n", 1},
+        {"a;b;c;d\r", 1},
+    }));
+    const std::string rows = "k;t;v\na;2025-03-01;1\nb;2025-03-02;2\n";
+    TableOptions options{.time_column = GENERATE(std::optional<std::string>(), std::optional<std::string>("t"))};
+    INFO(footer);
+    Notes notes;
+    const auto opened = Table::open(rows + footer, options, notes);
+    CHECK_THAT(opened.ok() ? notes.at(0) : opened.status().message,
+               Catch::Contains("--footer-lines " + std::to_string(lines) + " "));
+    options.footer_lines = lines;
+    CHECK(values_of_file(rows + footer, options) == values_of_file(rows));
+    CHECK_THAT(values_of_file(rows, {.footer_lines = 9}).at(0), Catch::Contains("no header row"));
+}
+
 TEST_CASE("a zone in the time column's name is not ignored", "[csv_table]") {
     CHECK_THAT(values_of_file("t GMT+1,v\n2025-03-01 13:00,1\n", {.time_column = "t GMT+1"}).at(0),
                Catch::Contains("--time-zone"));

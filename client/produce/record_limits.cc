@@ -1,0 +1,31 @@
+#include "client/produce/record_limits.h"
+
+#include "schema/limits.h"
+#include "schema/record_batch.h"
+#include "schema/topics/topic_cleanup.h"
+#include "schema/topics/topic_settings.h"
+#include "schema/util/utf8.h"
+
+namespace sedge {
+
+RecordLimits RecordLimits::of(const TopicInfo& topic) {
+    return {max_batch_bytes_of(topic) - kBatchHeaderBytes - kRecordFramingBytes, is_compacted(topic)};
+}
+
+Status RecordLimits::check(const ProducerRecord& record, std::size_t payload) const {
+    if (payload > max_payload_bytes)
+        return {ErrorCode::record_too_large, "a record of " + std::to_string(payload) + " bytes; topic " +
+                                                 std::string(record.topic) + " takes up to " +
+                                                 std::to_string(max_payload_bytes)};
+    if (record.headers.size() > limits::kMaxVersion2Headers)
+        return {ErrorCode::record_too_large, "more than " + std::to_string(limits::kMaxVersion2Headers) + " headers"};
+    // The node would refuse the whole batch.
+    if (needs_keys && !record.key)
+        return {ErrorCode::invalid_record,
+                "topic " + std::string(record.topic) + " is compacted, and takes no record without a key"};
+    for (const auto& header : record.headers)
+        if (!is_utf8(as_bytes(header.name))) return {ErrorCode::bad_request, "the name of a header is not UTF-8"};
+    return {};
+}
+
+}  // namespace sedge
