@@ -1,18 +1,16 @@
 #include "client/cli/worker/job_process.h"
 
-#include <fcntl.h>
 #include <poll.h>
-#include <spawn.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
 
 #include <algorithm>
 #include <array>
-#include <csignal>
 #include <cstdio>
 
 #include "client/cli/descriptor.h"
 #include "client/cli/stop_signal.h"
+#include "client/cli/worker/job_keeper.h"
 #include "schema/text/ascii.h"
 #include "schema/text/json_views.h"
 #include "schema/util/base64.h"
@@ -48,40 +46,9 @@ std::vector<std::string> job_environment(const ConsumerRecord& record, std::uint
     return variables;
 }
 
-std::vector<char*> c_strings(std::vector<std::string>& texts) {
-    std::vector<char*> pointers(texts.size() + 1);
-    std::ranges::transform(texts, pointers.begin(), [](std::string& text) { return text.data(); });
-    return pointers;
-}
-
-// The job gets a session of its own, so that Ctrl-C reaches only the worker.
-Result<pid_t> spawn_shell(std::vector<std::string> words, std::vector<std::string>& variables,
-                          std::array<int, 3> streams) {
-    posix_spawn_file_actions_t actions;
-    posix_spawn_file_actions_init(&actions);
-    for (int target = 0; const int fd : streams) posix_spawn_file_actions_adddup2(&actions, fd, target++);
-    posix_spawnattr_t attributes;
-    posix_spawnattr_init(&attributes);
-    sigset_t defaults;
-    sigemptyset(&defaults);
-    sigaddset(&defaults, SIGPIPE);
-    posix_spawnattr_setsigdefault(&attributes, &defaults);
-    posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID | POSIX_SPAWN_SETSIGDEF);
-    pid_t child = 0;
-    const int error =
-        posix_spawn(&child, "/bin/sh", &actions, &attributes, c_strings(words).data(), c_strings(variables).data());
-    posix_spawnattr_destroy(&attributes);
-    posix_spawn_file_actions_destroy(&actions);
-    if (error == 0) return child;
-    if (error == E2BIG)
-        return Status{ErrorCode::record_too_large, "the key and the headers exceed a job's environment"};
-    errno = error;
-    return file_error("run", "/bin/sh");
-}
-
-void relay_errors(Descriptor& errors, int wait_ms, std::string& tail) {
+void relay_errors(Descriptor& errors, std::string& tail) {
     pollfd item{errors.get(), POLLIN, 0};
-    if (poll(&item, 1, wait_ms) <= 0) return;
+    if (poll(&item, 1, 0) <= 0) return;
     std::string text(kJobPipeBytes, '\0');
     const auto got = read(errors.get(), text.data(), text.size());
     if (got <= 0) return errors.reset();
@@ -92,18 +59,17 @@ void relay_errors(Descriptor& errors, int wait_ms, std::string& tail) {
 }
 
 // The end of the pipe does not tell the end of the job: it may close the pipe early, or leave it to a daemon.
-Status await_job(pid_t child, Descriptor& errors) {
+Status await_job(JobKeeper& keeper) {
     std::string tail;
-    int status = 0;
-    for (int wait_ms = 1;;) {
-        const pid_t ended = waitpid(child, &status, WNOHANG);
-        if (ended < 0) return file_error("wait for", "the job");
-        if (ended == child) break;
-        if (stop_signals() > 1) kill(-child, SIGKILL);
-        relay_errors(errors, errors.is_open() ? kLongestJobCheckMs : wait_ms, tail);
-        if (!errors.is_open()) wait_ms = std::min(2 * wait_ms, kLongestJobCheckMs);
+    for (bool has_ended = false; !has_ended;) {
+        if (stop_signals() > 1) keeper.kill_job();
+        std::array items{pollfd{keeper.end_fd(), POLLIN, 0}, pollfd{keeper.errors().get(), POLLIN, 0}};
+        has_ended = poll(items.data(), items.size(), kLongestJobCheckMs) > 0 && items[0].revents != 0;
+        relay_errors(keeper.errors(), tail);
     }
-    relay_errors(errors, 0, tail);
+    const Result<int> ended = keeper.wait_status();
+    if (!ended.ok()) return ended.status();
+    const int status = *ended;
     if (status == 0) return {};
     std::string text = WIFEXITED(status) ? "exit code " + std::to_string(WEXITSTATUS(status))
                                          : "killed by signal " + std::to_string(WTERMSIG(status));
@@ -117,12 +83,9 @@ Status run_shell(std::vector<std::string> words, std::vector<std::string> variab
     // Unlike a pipe, a file in memory never blocks the worker, and is whole even if the worker dies.
     const Descriptor input(memfd_create("record", MFD_CLOEXEC));
     if (!input.is_open() || !input.overwrite(input_text)) return file_error("prepare", "the job's input");
-    std::array<int, 2> ends{};
-    if (pipe2(ends.data(), O_CLOEXEC) != 0) return file_error("create", "a pipe");
-    Descriptor errors(ends[0]);
-    const auto child = spawn_shell(std::move(words), variables, {input.get(), output_fd, ends[1]});
-    close(ends[1]);
-    return child.ok() ? await_job(*child, errors) : child.status();
+    JobKeeper keeper;
+    const Status started = keeper.start(std::move(words), std::move(variables), input.get(), output_fd);
+    return started.ok() ? await_job(keeper) : started;
 }
 
 }  // namespace

@@ -3,6 +3,8 @@
 import json
 import os
 import signal
+import subprocess
+from pathlib import Path
 
 import pytest
 
@@ -11,6 +13,7 @@ from harness.node import PATIENCE_S
 
 WORKER = ("consume", "jobs", "-g", "g", "--exec")
 GATED = "cat >> begun; cat gate"
+NOTED = "sh -c 'echo $$ >> begun; exec cat gate'"
 
 
 @pytest.fixture
@@ -145,3 +148,54 @@ def test_workers_that_come_and_go_run_each_job_once(sedge, start, tmp_path):
     workers = [start('read -r job; echo "$job" >> begun', "-e", *more) for more in ((), ("-n", 10), ())]
     assert [worker.wait(PATIENCE_S) for worker in workers] == [0, 0, 0]
     assert sorted((tmp_path / "begun").read_text().split()) == sorted(jobs)
+
+
+def is_alive(pid):
+    try:
+        return "State:\tZ" not in Path(f"/proc/{pid}/status").read_text()
+    except OSError:
+        return False
+
+
+def noted_pids(folder, count):
+    wait_until(lambda: len((folder / "begun").read_text().split()) == count, "the job's programs have begun")
+    return [int(each) for each in (folder / "begun").read_text().split()]
+
+
+@pytest.mark.parametrize("death", [signal.SIGKILL, signal.SIGUSR1], ids=lambda each: each.name)
+def test_a_job_and_its_descendants_die_with_the_worker(sedge, start, tmp_path, death):
+    sedge.run("produce", "jobs", stdin=b"a\n")
+    worker = start(f"echo $$ >> begun; {NOTED} & (setsid {NOTED} &); timeout 600 {NOTED}; touch went_on")
+    pids = noted_pids(tmp_path, 4)
+    worker.send_signal(death)
+    wait_until(lambda: not any(map(is_alive, pids)), "all programs of the job have ended")
+    assert not (tmp_path / "went_on").exists()
+
+
+def test_a_job_dies_if_its_keeper_is_killed_with_the_worker(sedge, start, tmp_path):
+    sedge.run("produce", "jobs", stdin=b"a\n")
+    worker = start(f"echo $PPID $$ >> begun; {NOTED} | {NOTED}")
+    keeper, *pids = noted_pids(tmp_path, 4)
+    wait_until(lambda: os.readlink(f"/proc/{keeper}/fd/0").startswith("pipe"), "the keeper has tied the job")
+    worker.send_signal(signal.SIGSTOP)
+    os.kill(keeper, signal.SIGKILL)
+    worker.kill()
+    wait_until(lambda: not any(map(is_alive, pids)), "all programs of the job have ended")
+
+
+@pytest.mark.parametrize("is_read", [True, False])
+def test_a_program_of_a_finished_job_outlives_the_worker(sedge, tmp_path, is_read):
+    sedge.run("produce", "jobs", stdin=b"start\nkill\n")
+    program = "cat gate; seq 100000 >&2; echo $? > code"
+    job = f'if [ "$(cat)" = start ]; then ({program}) & else echo $$ >> begun; exec sleep 600; fi'
+    with sedge.spawn(*WORKER, job, stderr=subprocess.PIPE) as worker:
+        try:
+            (second_job,) = noted_pids(tmp_path, 1)
+        finally:
+            worker.kill()
+        wait_until(lambda: not is_alive(second_job), "the running job has ended")
+        os.close(os.open("gate", os.O_WRONLY))
+        if is_read:
+            assert worker.stderr.read().endswith(b"\n100000\n")
+    code = tmp_path / "code"
+    assert wait_until(lambda: code.exists() and code.read_text(), "the program has ended") == "0\n"
