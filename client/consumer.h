@@ -136,6 +136,8 @@ struct Batches {
     std::vector<ConsumerProblem> problems;
 };
 
+struct LogNews;
+
 // One thread at a time may use it; it reads ahead by itself. With more than 1,000 partitions it polls the idle ones in turn, so the first record
 // after a pause may arrive up to a second late.
 class Consumer {
@@ -178,6 +180,13 @@ class Consumer {
     Trouble trouble(std::string_view topic, PartitionIndex partition) const;
 
   private:
+    friend class KeyChanges;
+    // From now on, poll() also returns when a log has changed; take_log_news() then says how.
+    void report_log_news();
+    LogNews take_log_news();
+    // Drops what was fetched ahead in an assigned partition, and goes on at `offset`.
+    void rewind(std::string_view topic, PartitionIndex partition, Offset offset);
+
     class Impl;
     std::unique_ptr<Impl> impl_;
 };

@@ -67,13 +67,17 @@ Result<GetKeyResponse> KeyValues::Impl::prepare(std::string_view topic, ByteView
         partitions = described->topic.partitions.size();
     }
     const GetKeyResponse nothing{std::nullopt, {}, static_cast<std::uint32_t>(partitions)};
-    if (partitions == 1 || (!deletes && condition.empty())) return nothing;
+    if (partitions == 1 || (!deletes && condition.empty()) || key.size() > limits::kMaxLookupKeyBytes) return nothing;
     Result<GetKeyResponse> found = ask<GetKeyResponse>(GetKeyRequest{topic, key});
     return !found.ok() && can_write_without_lookup(found.status().code, condition) ? nothing : found;
 }
 
 KeyChange KeyValues::Impl::change(std::string_view topic, ByteView key, std::optional<ByteView> value,
                                   const KeyCondition& condition) {
+    if (key.size() > limits::kMaxLookupKeyBytes && (value || !condition.empty()))
+        return {{ErrorCode::record_too_large, "the key has " + std::to_string(key.size()) +
+                                                  " bytes, but a get takes at most " +
+                                                  std::to_string(limits::kMaxLookupKeyBytes) + "; use a shorter key"}};
     const Result<GetKeyResponse> found = prepare(topic, key, !value, condition);
     if (!found.ok()) return {found.status()};
     const Result<KeyWrite> plan = plan_key_write(key, condition, *found);
@@ -126,13 +130,15 @@ Result<KeyWatch> KeyValues::Impl::watch(std::string_view topic, std::vector<std:
     if (!described.ok()) return described.status();
     const RecordFilter filter{std::move(filters)};
     KeyListingReader reader(connection_, described->topic, filter, timeout_ms_);
-    if (Status status = reader.read(); !status.ok()) return status;
-    if (!follows) return KeyWatch{reader.take_listing(), nullptr};
+    if (!follows) {
+        if (Status status = reader.read(); !status.ok()) return status;
+        return KeyWatch{reader.take_listing(), nullptr};
+    }
     ConsumerOptions options;
     options.filter = filter;
     options.follows_new_log = true;
-    auto changes =
-        std::make_unique<KeyChanges::Impl>(connection_.options(), std::move(options), reader.topic(), reader.table());
+    auto changes = std::make_unique<KeyChanges::Impl>(connection_.options(), std::move(options), described->topic);
+    if (Status status = reader.read(&changes->keys()); !status.ok()) return status;
     if (Status status = changes->start(reader.positions(), timeout_ms_); !status.ok()) return status;
     return KeyWatch{reader.take_listing(), std::make_unique<KeyChanges>(std::move(changes))};
 }

@@ -43,7 +43,8 @@ struct KeyUpdates {
 };
 
 // The records that follow a listing. After a key has moved to another partition, its older records may be read last;
-// those are left out. One thread at a time may use it.
+// those are left out. A key that goes without a tombstone that the watch could read comes as a record without a value,
+// with the offset and the timestamp of the value that has gone. One thread at a time may use it.
 class KeyChanges {
   public:
     class Impl;

@@ -41,6 +41,9 @@ class Consumer::Impl final : public Connection::Worker {
     Trouble trouble() const;
     Trouble trouble(std::string_view topic, PartitionIndex partition) const;
     std::uint64_t work(std::uint64_t now_ms) override;
+    void report_log_news();
+    LogNews take_log_news() { return std::exchange(polled_news_, {}); }
+    void rewind(std::string_view topic, PartitionIndex index, Offset offset);
 
   private:
     struct Ready;
@@ -115,6 +118,8 @@ class Consumer::Impl final : public Connection::Worker {
     bool look_ = false;               // a partition may have something to fetch
     std::uint64_t look_at_ms_ = kNever;
     std::size_t first_ = 0;           // the partition to begin with: each gets its turn when memory is short
+    bool reports_log_news_ = false;
+    LogNews polled_news_;             // only the application's thread uses it
     Connection connection_;           // last: its thread uses all of the above
 };
 
@@ -276,7 +281,8 @@ void Consumer::Impl::on_answer(const PartitionPtr& partition, const Sent& sent, 
     PartitionReader::Output output;
     partition->reader.on_answer(now, sent.fetch.id, std::move(answer), output);
     if (partition->reader.stopped()) set_trouble(*partition, {}, now);  // it is told as a problem, and keeps nobody waiting
-    if (output.batches.empty() && output.problems.empty()) return;
+    if (!reports_log_news_) output.news = {};
+    if (output.batches.empty() && output.problems.empty() && output.news.empty()) return;
     if (window_.is_sweeping(partitions_.size()) && !std::exchange(partition->is_in_active_queue, true)) active_.push_back(partition);
     queue_output(partition, std::move(output));
 }
@@ -297,6 +303,8 @@ void Consumer::Impl::queue_output(const PartitionPtr& partition, PartitionReader
         passed = {header.end_offset(), header.epoch};
     }
     ready.output.problems = std::move(output.problems);
+    ready.output.news = output.news;
+    if (!output.news.empty()) ready.bytes += sizeof(Ready);  // news alone must fill the buffer too
     hand_over(partition, std::move(ready), position_at(partition->reader.next_offset()));
 }
 
@@ -318,7 +326,7 @@ void Consumer::Impl::set_held(Partition& partition, std::optional<Offset> from, 
 
 // poll() is not woken for offsets without records: a caller may take an empty result for an expired time-out.
 void Consumer::Impl::hand_over(const PartitionPtr& partition, Ready ready, ReadPosition end) {
-    if (ready.output.batches.empty() && ready.output.problems.empty()) {
+    if (ready.output.batches.empty() && ready.output.problems.empty() && ready.output.news.empty()) {
         (partition->last_ready != nullptr ? partition->last_ready->end : partition->position) = end;
         return;
     }
@@ -341,11 +349,31 @@ Batches Consumer::Impl::poll_batches(std::uint32_t timeout_ms) {
     if (was_full) look_ = true;
     lock.unlock();
     if (was_full) connection_.wake();
+    polled_news_ = ready.output.news;
+    polled_news_.partition = ready.partition->index;
     for (auto& problem : ready.output.problems) {
         problem.topic = *ready.partition->topic;
         problem.partition = ready.partition->index;
     }
     return {std::move(ready.output.batches), std::move(ready.output.problems)};
+}
+
+void Consumer::Impl::report_log_news() {
+    const std::lock_guard lock(mutex_);
+    reports_log_news_ = true;
+}
+
+void Consumer::Impl::rewind(std::string_view topic, PartitionIndex index, Offset offset) {
+    {
+        const std::lock_guard lock(mutex_);
+        const PartitionPtr partition = *std::ranges::find(partitions_, find(topic, index), [](const PartitionPtr& each) { return each.get(); });
+        partition->reader.rewind(offset);
+        partition->position = {offset};
+        for (Ready& each : ready_)  // they stay in the queue, since `last_ready` points into it
+            if (each.partition == partition) each = {partition, {}, {offset}, each.bytes};
+        look_ = true;
+    }
+    connection_.wake();
 }
 
 bool Consumer::Impl::has_more() const {
@@ -418,6 +446,9 @@ std::optional<StartAt> Consumer::resume_point(std::string_view topic, PartitionI
 std::vector<Assignment> Consumer::positions() const { return impl_->positions(); }
 Consumer::Trouble Consumer::trouble() const { return impl_->trouble(); }
 Consumer::Trouble Consumer::trouble(std::string_view topic, PartitionIndex partition) const { return impl_->trouble(topic, partition); }
+void Consumer::report_log_news() { impl_->report_log_news(); }
+LogNews Consumer::take_log_news() { return impl_->take_log_news(); }
+void Consumer::rewind(std::string_view topic, PartitionIndex partition, Offset offset) { impl_->rewind(topic, partition, offset); }
 
 Records Consumer::poll(std::uint32_t timeout_ms) {
     auto fetched = poll_batches(timeout_ms);

@@ -22,6 +22,8 @@ struct FetchAnswer {
     std::vector<FetchedBatch> batches;
     std::optional<Offset> held_from{};  // an open transaction keeps this reader from the offsets from here on
     bool must_repeat = false;           // it tells nothing: the fetch has to be sent in another protocol version
+    Offset stable_end{};
+    Offset tombstone_horizon{};
 };
 
 struct Reply;

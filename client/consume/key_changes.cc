@@ -1,23 +1,25 @@
 #include "client/consume/key_changes.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "client/consume/key_listing.h"
-#include "schema/topics/topic_settings.h"
+#include "schema/topics/topic_cleanup.h"
 
 namespace sedge {
 namespace {
 
-// A watch remembers between this many and twice as many of the keys that have changed last.
-constexpr std::size_t kWatchedKeys = 1'000'000;
 constexpr std::uint32_t kGrowthQuestionMs = 2'000;
 
 }  // namespace
 
-KeyChanges::Impl::Impl(const ConnectOptions& connect, ConsumerOptions options, const TopicInfo& topic,
-                       const LastValueTable& present)
-    : connection_(connect), consumer_(connect, std::move(options)), topic_(topic.name), topic_id_(topic.id) {
-    for (const auto& [key, record] : present.records()) remember(key, sighting_of(record));
+KeyChanges::Impl::Impl(const ConnectOptions& connect, ConsumerOptions options, const TopicInfo& topic)
+    : connection_(connect),
+      consumer_(connect, std::move(options)),
+      topic_(topic.name),
+      keys_(is_compacted(topic),
+            [this](const KeyRecord& record, const KeySighting& other) { return is_later(record, other); }) {
+    consumer_.report_log_news();
 }
 
 Status KeyChanges::Impl::start(const std::vector<Assignment>& positions, std::uint32_t timeout_ms) {
@@ -27,51 +29,55 @@ Status KeyChanges::Impl::start(const std::vector<Assignment>& positions, std::ui
 }
 
 KeyUpdates KeyChanges::Impl::poll(std::uint32_t timeout_ms) {
-    const Records records = consumer_.poll(timeout_ms);
-    KeyUpdates updates{{}, records.problems()};
-    std::optional<PartitionHistory> counts;
-    for (const ConsumerRecord& each : records) {
-        if (!each.key) continue;
-        KeyRecord record = key_record_of(each.partition, each.offset, each, each.origin());
-        const std::string key(as_text(record.key));
-        const auto is_elsewhere = [&](const KeySighting* last) {
-            return last != nullptr && last->partition != record.partition;
-        };
-        if (!counts && is_elsewhere(find(key))) counts = ask_for_counts();
-        const KeySighting* last = find(key);
-        if (counts && is_elsewhere(last) &&
-            !is_later_sighting(record.key, *counts, own_mesh_, sighting_of(record), *last))
-            continue;
-        remember(key, sighting_of(record));
-        updates.records.push_back(std::move(record));
+    KeyUpdates updates;
+    const std::uint64_t deadline_ms = Connection::now_ms() + timeout_ms;
+    for (std::uint32_t wait_ms = timeout_ms;;) {
+        poll_once(wait_ms, updates);
+        if (!updates.records.empty() || !updates.problems.empty()) return updates;
+        wait_ms = static_cast<std::uint32_t>(deadline_ms - std::min(deadline_ms, Connection::now_ms()));
+        if (wait_ms == 0 && !consumer_.has_more()) return updates;
     }
-    return updates;
+}
+
+void KeyChanges::Impl::poll_once(std::uint32_t timeout_ms, KeyUpdates& updates) {
+    const Records records = consumer_.poll(timeout_ms);
+    counts_.reset();
+    for (const ConsumerRecord& each : records) {
+        if (each.key && !is_topic_deleted_)
+            keys_.on_record(key_record_of(each.partition, each.offset, each, each.origin()));
+    }
+    for (const ConsumerProblem& each : records.problems()) {
+        if (is_topic_deleted_ || on_problem(each)) updates.problems.push_back(each);
+    }
+    if (!is_topic_deleted_) keys_.on_news(consumer_.take_log_news());
+    for (const PartitionIndex each : keys_.due_reviews())
+        consumer_.rewind(topic_, each, keys_.begin_review(each, consumer_.position(topic_, each).value_or(Offset{})));
+    updates.records = keys_.take_changes();
+}
+
+bool KeyChanges::Impl::on_problem(const ConsumerProblem& problem) {
+    const ErrorCode code = problem.status.code;
+    if (!problem.stopped) return keys_.on_gap(problem.partition, problem.from, problem.to, code == ErrorCode::damaged);
+    // A topic never loses a partition, so a smaller one has taken its name.
+    is_topic_deleted_ =
+        code == ErrorCode::unknown_topic || (code == ErrorCode::unknown_partition && keys_.has_read(problem.partition));
+    if (is_topic_deleted_) keys_.on_topic_deleted();
+    return true;
+}
+
+bool KeyChanges::Impl::is_later(const KeyRecord& record, const KeySighting& other) {
+    if (!counts_) counts_ = ask_for_counts();
+    return is_later_sighting(record.key, *counts_, own_mesh_, sighting_of(record), other);
 }
 
 PartitionHistory KeyChanges::Impl::ask_for_counts() {
     const Reply reply = connection_.call_until(DescribeTopicRequest{topic_, Operation::read}, kGrowthQuestionMs);
     const auto* described = std::get_if<TopicResponse>(&reply.body);
     if (!reply.status.ok() || described == nullptr) return {1};  // the timestamps decide
-    if (std::exchange(topic_id_, described->topic.id) != described->topic.id) {
-        recent_.clear();
-        older_.clear();
-    }
     PartitionHistory counts = partition_counts_of(described->topic);
     if (const auto own_mesh = ask_for_mesh_tag(connection_, counts, kGrowthQuestionMs); own_mesh.ok())
         own_mesh_ = *own_mesh;
     return counts;
-}
-
-const KeySighting* KeyChanges::Impl::find(const std::string& key) const {
-    for (const Sightings* each : {&recent_, &older_}) {
-        if (const auto found = each->find(key); found != each->end()) return &found->second;
-    }
-    return nullptr;
-}
-
-void KeyChanges::Impl::remember(const std::string& key, const KeySighting& sighting) {
-    if (recent_.size() == kWatchedKeys) older_ = std::exchange(recent_, {});
-    recent_[key] = sighting;
 }
 
 KeyChanges::KeyChanges(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}

@@ -26,7 +26,14 @@ Result<std::uint64_t> ask_for_mesh_tag(Connection& connection, const PartitionHi
     return mesh_tag(std::get<HelloResponse>(reply.body).mesh_id);
 }
 
-Status KeyListingReader::read() {
+Status KeyListingReader::read(WatchedKeys* watched) {
+    watched_ = watched;
+    if (Status status = read_partitions(); !status.ok() || watched == nullptr) return status;
+    for (const auto& [key, record] : table_.records()) watched->on_listed(record);
+    return {};
+}
+
+Status KeyListingReader::read_partitions() {
     const auto own_mesh = ask_for_mesh_tag(connection_, partition_counts_of(topic_), timeout_ms_);
     if (!own_mesh.ok()) return own_mesh.status();
     table_ = LastValueTable(topic_, *own_mesh);
@@ -40,7 +47,7 @@ Status KeyListingReader::read() {
     if (!reply.status.ok() || !correct_past(topic_, std::get<GetKeyResponse>(reply.body))) return {};
     listing_ = {};
     positions_.clear();
-    return read();
+    return read_partitions();
 }
 
 Status KeyListingReader::read_partition(const PartitionInfo& partition) {
@@ -81,6 +88,8 @@ Status KeyListingReader::read_partition(const PartitionInfo& partition) {
             const auto& fetched = std::get<FetchResponse>(reply.body);
             if (fetched.topic_id != topic_.id)
                 return {ErrorCode::unknown_topic, "the topic was deleted and created again during the listing"};
+            if (watched_ != nullptr)
+                watched_->on_horizon(partition.partition, request.offset, fetched.tombstone_horizon);
             if (Status status = take(partition.partition, reply.frames, position); !status.ok()) return status;
             newest_end = fetched.stable_end.value_or(fetched.high_watermark);
         }
@@ -90,6 +99,7 @@ Status KeyListingReader::read_partition(const PartitionInfo& partition) {
                     "an open transaction holds back the newest records of '" + topic_.name + "'"};
         if (position.next >= end && ++ends_followed < kMaxEndsFollowed) end = newest_end;
     }
+    if (watched_ != nullptr) watched_->on_listed_to(partition.partition, position.next);
     positions_.push_back({topic_.name, partition.partition, StartAt::position(position, topic_.id)});
     return {};
 }
@@ -100,9 +110,11 @@ Status KeyListingReader::take(PartitionIndex partition, const std::vector<Shared
     while (batches.next()) {
         const auto origins = read_origins(batches.header(), batches.bytes());
         Status status = for_each_record(batches.bytes(), [&](Offset offset, const RecordView& record) {
-            if (offset >= position.next && record.key)
-                table_.add(key_record_of(partition, offset, record,
-                                         origins ? std::optional(origins->at(offset)) : std::nullopt));
+            if (offset < position.next || !record.key) return true;
+            KeyRecord copy =
+                key_record_of(partition, offset, record, origins ? std::optional(origins->at(offset)) : std::nullopt);
+            if (watched_ != nullptr) watched_->on_listed(copy);
+            table_.add(std::move(copy));
             return true;
         });
         if (!status.ok()) return status;

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "client/consume/watched_keys.h"
 #include "client/key_values.h"
 #include "client/net/connection.h"
 #include "schema/keys/last_value_table.h"
@@ -19,14 +20,13 @@ class KeyListingReader {
     // The references outlive the reader.
     KeyListingReader(Connection& connection, TopicInfo topic, const RecordFilter& filter, std::uint32_t timeout_ms);
 
-    // Sees every write that was acknowledged before the call.
-    Status read();
-    const TopicInfo& topic() const { return topic_; }
-    const LastValueTable& table() const { return table_; }
+    // Sees every write that was acknowledged before the call. `watched`, if any, learns of all that is read.
+    Status read(WatchedKeys* watched = nullptr);
     KeyListing take_listing();
     const std::vector<Assignment>& positions() const { return positions_; }
 
   private:
+    Status read_partitions();
     Status read_partition(const PartitionInfo& partition);
     // Moves `position` behind the records.
     Status take(PartitionIndex partition, const std::vector<SharedBytes>& frames, ReadPosition& position);
@@ -36,6 +36,7 @@ class KeyListingReader {
     const RecordFilter& filter_;
     const std::uint32_t timeout_ms_;
     LastValueTable table_;
+    WatchedKeys* watched_ = nullptr;
     KeyListing listing_;
     std::vector<Assignment> positions_;
 };

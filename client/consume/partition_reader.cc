@@ -78,7 +78,19 @@ bool PartitionReader::settle(std::uint64_t now_ms, Open& open, Output& out) {
         return false;
     }
     pause_ms_ = 0;
+    const LogBounds bounds{next_offset_, open.answer->start, open.answer->stable_end, open.answer->end, open.answer->tombstone_horizon};
+    if (std::exchange(bounds_, bounds) != bounds) out.news.bounds = bounds;
     return joined;
+}
+
+void PartitionReader::rewind(Offset offset) {
+    next_offset_ = offset;
+    open_.clear();
+    search_.reset();
+    epoch_.reset();
+    bounds_.reset();
+    looks_back_ = stopped_ = false;
+    same_count_ = 0;
 }
 
 // Its offsets mean nothing there. While a client is connected it is told of the deletion; this is for who was away.
@@ -121,6 +133,7 @@ bool PartitionReader::may_take(const FetchAnswer& answer, Output& out) {
     }
     if (looks_back_ && (answer.status.code == ErrorCode::damaged || answer.status.code == ErrorCode::offset_out_of_range)) {
         looks_back_ = false;  // that record is gone: nobody can tell. What else is wrong the next answer says
+        out.news.has_lost_last_read = answer.status.code == ErrorCode::damaged;
         epoch_.reset();
         return false;
     }

@@ -21,6 +21,7 @@
 
 #include "client/consumer.h"
 #include "client/consume/fetch_answer.h"
+#include "client/consume/log_news.h"
 #include "client/consume/parting_search.h"
 
 namespace sedge {
@@ -48,8 +49,11 @@ class PartitionReader {
     struct Output {
         std::vector<FetchedBatch> batches;
         std::vector<ConsumerProblem> problems;  // without topic and partition
+        LogNews news{};                         // without the partition
     };
     void on_answer(std::uint64_t now_ms, std::uint64_t id, FetchAnswer answer, Output& out);
+    // Goes on at `offset`. The answers to earlier fetches do not count.
+    void rewind(Offset offset);
 
     Offset next_offset() const { return next_offset_; }
     TopicId topic_id() const { return topic_id_; }  // zeros: not known yet
@@ -79,6 +83,7 @@ class PartitionReader {
     Offset next_offset_;
     TopicId topic_id_;
     Offset known_end_;
+    std::optional<LogBounds> bounds_;   // as last reported
     std::optional<Epoch> epoch_;        // of the record before next_offset_, if it was handed over
     bool looks_back_ = false;           // the next fetch begins with that record
     std::optional<PartingSearch> search_;  // for where to go on in another log

@@ -260,6 +260,7 @@ def test_a_watch_of_a_deleted_topic_keeps_failing(admin, store, name):
         admin.delete_topic(name)
         admin.create_topic(name, config=SETTINGS)
         store.put(name, "mode", "new")
+        assert pairs(take(watch, 1)) == [(b"mode", None)]
         for timeout in (PATIENCE_S, 0):
             with pytest.raises(sedge.UnknownTopicError):
                 watch.poll(timeout=timeout)

@@ -17,7 +17,8 @@ from ._arguments import check_int, check_seconds
 from ._consuming.base import DEFAULT_MAX_RECORDS, ConsumerBase, Pair
 from ._consuming.offsets import Metadata
 from ._filters import KeyFilters
-from ._last_values.base import KeyValuesBase, WatchBase
+from ._last_values.base import KeyValuesBase
+from ._last_values.watch import WatchBase
 from ._producing.base import MUST_WAIT, ProducerBase
 from ._producing.futures import AsyncDeliveryFuture
 from ._producing.record_parts import Data, Headers

@@ -5,7 +5,8 @@ from __future__ import annotations
 import math
 
 from ._filters import KeyFilters
-from ._last_values.base import KeyValuesBase, WatchBase
+from ._last_values.base import KeyValuesBase
+from ._last_values.watch import WatchBase
 from ._producing.record_parts import Data
 from ._runtime.waiting import BlockingWaiter, run_blocking
 from .consumer import Consumer
@@ -22,7 +23,10 @@ class Watch(WatchBase, Consumer):
 
     No write is missed or repeated between the two. Before the first read, positions() are the offsets that divide them.
     After a key has moved to another partition, the watch leaves out its older records that are read last.
-    Once the topic has been deleted, every read raises UnknownTopicError; begin a new watch then.
+
+    A key that goes without a tombstone that the watch could read comes with the value None too, and with the offset and
+    the timestamp of the value that has gone. To find such keys the watch may read records again, so positions() may go
+    back. If the topic is deleted, all keys go, and every further read raises UnknownTopicError; begin a new watch then.
     """
 
     def __enter__(self) -> Watch:

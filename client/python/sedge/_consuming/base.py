@@ -28,7 +28,7 @@ from ..records import ByPartition, Committed, Gap, Isolation, Record, Start, Top
 from .committer import Positions, Texts
 from .fetcher import Fetcher
 from .handout import Deserializer, Handout
-from .inbox import Inbox
+from .inbox import Inbox, Notice
 from .member import Member
 from .offsets import Metadata, check_metadata, check_partition, check_start
 from .progress import Cursor, Mark, Position, Progress
@@ -43,6 +43,8 @@ DEFAULT_MAX_RECORDS = 500
 
 
 class ConsumerBase(Client):
+    _is_watch = False
+
     def __init__(
         self,
         nodes: Nodes = None,
@@ -115,7 +117,7 @@ class ConsumerBase(Client):
         check_choice("if_expired", if_expired, ("start", "end", "stop"))
         check_int("fetch_bytes", fetch_bytes, 1, limits.BATCH_BYTES)
         start, wanted = check_start("start", start), check_record_filter(keys, from_ms, to_ms)
-        reading = ReadOptions(start, isolation, if_expired, fetch_bytes, group is not None, wanted)
+        reading = ReadOptions(start, isolation, if_expired, fetch_bytes, group is not None, wanted, self._is_watch)
         self._inbox = Inbox(self._io, check_int("buffer_bytes", buffer_bytes, 1))
         interval = check_int("commit_every_ms", commit_every_ms, 1) / 1000 if auto_commit else None
         options = self._check_group(group, instance, session_ms, interval, wanted)
@@ -232,13 +234,16 @@ class ConsumerBase(Client):
             if may_read and (cursor := self._handout.next_cursor()):
                 return cursor
             if may_read and not inbox.has_news and (notice := self._handout.take_notice()):
-                if isinstance(notice, SedgeError):
-                    raise notice
-                if self._on_gap is not None:
-                    await self._waiter.call_back(self._on_gap, notice)
+                await self._handle_notice(notice)
             elif not await self._waiter.wait(inbox.watch(for_items=may_read), deadline - monotonic()):
                 return None
         return None
+
+    async def _handle_notice(self, notice: Notice) -> None:
+        if isinstance(notice, SedgeError):
+            raise notice
+        if isinstance(notice, Gap) and self._on_gap is not None:
+            await self._waiter.call_back(self._on_gap, notice)
 
     async def _handle_news(self) -> None:
         self._inbox.has_news = False

@@ -47,7 +47,8 @@ def decode_fetched(response: Response) -> Fetched:
     batches = [batch for frame in response.bodies for batch in split_batches(frame)]
     start, end, high_watermark = (fields.get(name, int) for name in ("start", "end", "high_watermark"))
     stable_end = fields.get("stable_end", int, high_watermark)
-    return Fetched(fields.get("topic_id", bytes), start, end, high_watermark, stable_end, batches)
+    horizon = fields.get("tombstone_horizon", int, 0)
+    return Fetched(fields.get("topic_id", bytes), start, end, high_watermark, stable_end, horizon, batches)
 
 
 class Fetcher:

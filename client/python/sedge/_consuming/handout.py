@@ -4,9 +4,9 @@ from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
 from .._wire.batches import Batch, decode_records
-from ..errors import CorruptBatchError, DeserializationError, SedgeError
+from ..errors import CorruptBatchError, DeserializationError
 from ..records import Gap, Record
-from .inbox import Inbox
+from .inbox import Inbox, Notice
 from .progress import Cursor, Position, Progress
 
 Deserializer = Callable[[bytes], Any]
@@ -46,8 +46,8 @@ class Handout:
             return None
         return inbox.current
 
-    def take_notice(self) -> Gap | SedgeError | None:
-        """The gap or the error that is next in the inbox."""
+    def take_notice(self) -> Notice | None:
+        """The next item of the inbox, unless it is a batch."""
         item = self._inbox.peek()
         if item is None or isinstance(notice := item.content, Batch):
             return None

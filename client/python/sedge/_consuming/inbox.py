@@ -9,11 +9,13 @@ from .._runtime.promise import Promise
 from .._wire.batches import Batch
 from ..errors import SedgeError
 from ..records import Gap
+from .log_news import LogNews
 from .progress import Cursor, Position, Progress
 
 _ITEM_BYTES = 512  # the Python objects around a batch
 
-Content = Batch | Gap | SedgeError
+Notice = Gap | SedgeError | LogNews
+Content = Batch | Notice
 
 
 class Item(NamedTuple):

@@ -28,6 +28,7 @@ from ..errors import (
 )
 from ..records import Gap, Isolation, Start, TopicPartition
 from .inbox import Content
+from .log_news import LogBounds, Loss
 from .progress import Position, Progress
 
 _CORRUPT_ATTEMPTS = 4  # the batch may have been damaged in transit
@@ -45,6 +46,8 @@ class ReadOptions(NamedTuple):
     fetch_bytes: int
     is_in_group: bool
     filter: RecordFilter
+    is_watch: bool
+    """It gets LogNews, and goes on in a log that was replaced."""
 
 
 class Fetched(NamedTuple):
@@ -53,6 +56,7 @@ class Fetched(NamedTuple):
     end: int
     high_watermark: int
     stable_end: int
+    tombstone_horizon: int
     batches: list[Batch]
 
 
@@ -86,6 +90,7 @@ class PartitionReader:
         self._partition = progress.partition
         self._position = start
         self._is_verified = self._is_caught_up = False
+        self._bounds: LogBounds | None = None
 
     async def run(self) -> None:
         """Returns after an error that only a seek or a new assignment can resolve."""
@@ -127,7 +132,7 @@ class PartitionReader:
                 self._is_verified = True
             await self._fetch()
         except _Diverged as diverged:
-            if not self._is_in_group:
+            if not self._is_in_group and not self._options.is_watch:
                 error = OffsetOutOfRangeError(
                     f"{self._partition} cannot continue at offset {self._position.offset}: "
                     + (_REPLACED if self._position.epoch else "the log ends before it")
@@ -143,6 +148,7 @@ class PartitionReader:
         except (DamagedError, OffsetOutOfRangeError) as error:
             if error.next_offset is not None and error.next_offset > offset:
                 if isinstance(error, DamagedError):
+                    self._report_loss(is_ahead=True)
                     self._jump(error.next_offset, str(error))
                 else:
                     await self._pass_expired(error.next_offset)
@@ -155,12 +161,25 @@ class PartitionReader:
             await self._verify_position()
         for batch in batches:
             if batch.base_offset > self._position.offset:
+                self._report_loss(is_ahead=True)
                 self._jump(batch.base_offset, "the node has no records there")
             if batch.end_offset > self._position.offset:
                 self._emit(batch)
                 self._position = Position(batch.end_offset, batch.epoch)
         end = fetched.stable_end if self._options.isolation == "committed" else fetched.high_watermark
         self._is_caught_up = not batches or self._position.offset >= end
+        if self._options.is_watch:
+            self._report_bounds(fetched)
+
+    def _report_bounds(self, fetched: Fetched) -> None:
+        offsets = self._position.offset, fetched.start, fetched.stable_end, fetched.end, fetched.tombstone_horizon
+        if (bounds := LogBounds(self._partition.partition, *offsets)) != self._bounds:
+            self._bounds = bounds
+            self._emit(bounds)
+
+    def _report_loss(self, is_ahead: bool) -> None:
+        if self._options.is_watch:
+            self._emit(Loss(self._partition.partition, self._position.offset, is_ahead))
 
     async def _pass_expired(self, log_start: int) -> None:
         if self._options.if_expired == "stop":
@@ -180,7 +199,9 @@ class PartitionReader:
             return
         try:
             fetched = await self._probe(offset - 1)
-        except (DamagedError, OffsetOutOfRangeError):
+        except (DamagedError, OffsetOutOfRangeError) as error:
+            if isinstance(error, DamagedError):
+                self._report_loss(is_ahead=False)
             return  # that record is gone; the next fetch tells whether the position is within the log
         if fetched.batches and fetched.batches[0].base_offset < offset and fetched.batches[0].epoch != epoch:
             raise _Diverged(fetched.start)

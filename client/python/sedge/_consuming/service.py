@@ -63,6 +63,11 @@ class ConsumerService:
         progress.topic_id = b""
         self._fetcher.restart(progress)
 
+    async def rewind(self, offsets: dict[Progress, int]) -> None:
+        for progress, offset in offsets.items():
+            progress.move_to(Position(offset))
+            self._fetcher.restart(progress)
+
     async def fetch_again(self, partitions: list[Progress]) -> None:
         for progress in partitions:
             self._fetcher.restart(progress)

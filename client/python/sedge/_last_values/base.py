@@ -5,9 +5,7 @@ from collections.abc import Callable
 from typing import Any, TypeVar
 
 from .._arguments import check_callables, check_int, check_topic, wrong_type
-from .._consuming.base import ConsumerBase
 from .._consuming.handout import Deserializer, deserialization_error
-from .._consuming.progress import Cursor
 from .._filters import KeyFilters, check_key_filters, check_record_filter
 from .._net.keys import KeyPath
 from .._net.target import Nodes, Target
@@ -15,53 +13,11 @@ from .._producing.record_parts import Data, to_bytes
 from .._runtime.client import DEFAULT_TIMEOUT_S, Client
 from .._runtime.io_thread import NoBackgroundWork
 from .._wire import limits
-from .._wire.messages import restate
-from ..errors import ClosedError, SedgeError, UnknownTopicError
 from ..records import Delivery, KeyListing, Record
-from .changes import ChangeSieve
-from .key_order import sighting_of
-from .listing import Snapshot, describe, read_snapshot
+from .listing import Snapshot, read_snapshot
 from .lookup import look_up
+from .watch import WatchBase
 from .writer import Condition, KeyWriter
-
-_GROWTH_QUESTION_S = 2.0
-
-
-class WatchBase(ConsumerBase):
-    def __init__(self, target: Target, topic: str, snapshot: Snapshot, **options: Any) -> None:
-        self.present = snapshot.listing
-        """The values when the watch began."""
-        self._topic, self._marks = topic, snapshot.marks
-        self._sieve = ChangeSieve(snapshot.topic_id, {key: sighting_of(each) for key, each in snapshot.last.items()})
-        self._deletion: UnknownTopicError | None = None
-        super().__init__(target, topic, **options)
-
-    def _on_created(self) -> None:
-        self._partitions.update(self._marks)
-        self._handout.sift = self._sieve.sift
-        super()._on_created()
-
-    async def _wait_for_cursor(self, deadline: float) -> Cursor | None:
-        """Once the topic is gone, silence would pass for values that do not change."""
-        if self._deletion is not None:
-            raise restate(self._deletion)
-        try:
-            return await super()._wait_for_cursor(deadline)
-        except UnknownTopicError as error:
-            self._deletion = error
-            raise
-
-    async def _handle_news(self) -> None:
-        if self._sieve.needs_topic:
-            try:
-                topic = await self._run(describe(self._router, self._topic, _GROWTH_QUESTION_S))
-            except ClosedError:
-                raise
-            except SedgeError:
-                topic = None
-            self._sieve.on_described(topic, self._router.mesh_id)
-        await super()._handle_news()
-
 
 WatchT = TypeVar("WatchT", bound=WatchBase)
 
@@ -115,16 +71,19 @@ class KeyValuesBase(Client):
         return await self._run(self._writer.change(check_topic(topic), _check_key(key), value, condition))
 
     async def _list(self, topic: str, keys: KeyFilters | None) -> KeyListing:
-        return (await self._read_snapshot(topic, keys)).listing
+        return (await self._read_snapshot(topic, keys, for_watch=False)).listing
 
     async def _watch(self, kind: type[WatchT], topic: str, keys: KeyFilters | None) -> WatchT:
         filters = None if keys is None else check_key_filters(keys)  # an iterator can be read only once
-        snapshot, target = await self._read_snapshot(topic, filters), Target(self._endpoints, self._keys)
+        snapshot = await self._read_snapshot(topic, filters, for_watch=True)
+        target = Target(self._endpoints, self._keys)
         options = {"value_deserializer": self._deserializer, "direct": self._direct, "timeout": self._timeout}
         return kind(target, topic, snapshot, keys=filters, **options)
 
-    async def _read_snapshot(self, topic: str, keys: KeyFilters | None) -> Snapshot:
-        snapshot = await self._run(read_snapshot(self._router, check_topic(topic), check_record_filter(keys)))
+    async def _read_snapshot(self, topic: str, keys: KeyFilters | None, for_watch: bool) -> Snapshot:
+        snapshot = await self._run(
+            read_snapshot(self._router, check_topic(topic), check_record_filter(keys), for_watch)
+        )
         records = tuple(map(self._deserialize, snapshot.listing))
         return snapshot._replace(listing=dataclasses.replace(snapshot.listing, records=records))
 

@@ -18,6 +18,7 @@ from ..descriptions import TopicInfo
 from ..errors import DamagedError, OffsetOutOfRangeError, SedgeError, TransactionPendingError, UnknownTopicError
 from ..records import Gap, KeyListing, Record, TopicPartition
 from .key_order import Past, is_later, is_stray, last_of, partition_counts, sighting_of
+from .watched_keys import WatchedKeys
 
 LISTED_OFFSETS = 1_000_000
 """Of a topic that is not compacted, a listing reads so many of each partition's newest offsets."""
@@ -30,14 +31,16 @@ _UNEXPLAINED_KEY_S = 2.0
 class Snapshot(NamedTuple):
     listing: KeyListing
     marks: dict[TopicPartition, Mark]
-    topic_id: bytes
-    last: dict[bytes, Record]
-    """With the tombstones."""
+    watched: WatchedKeys | None
 
 
-async def read_snapshot(router: Router, topic: str, wanted: RecordFilter) -> Snapshot:
+async def read_snapshot(router: Router, topic: str, wanted: RecordFilter, for_watch: bool) -> Snapshot:
     """Sees every write that was acknowledged before the call. The router's timeout bounds each pause, not the whole."""
-    return await _Reader(router, await describe(router, topic), wanted).read()
+    info, watched = await describe(router, topic), None
+    if for_watch:
+        lookback = None if "compact" in info.config.get("cleanup", "") else LISTED_OFFSETS
+        watched = WatchedKeys(topic, lookback, Past(partition_counts(info), router.mesh_id))
+    return await _Reader(router, info, wanted, watched).read()
 
 
 async def describe(router: Router, topic: str, timeout: float | None = None) -> TopicInfo:
@@ -47,8 +50,8 @@ async def describe(router: Router, topic: str, timeout: float | None = None) -> 
 
 
 class _Reader:
-    def __init__(self, router: Router, topic: TopicInfo, wanted: RecordFilter) -> None:
-        self._router, self._topic, self._wanted = router, topic, wanted
+    def __init__(self, router: Router, topic: TopicInfo, wanted: RecordFilter, watched: WatchedKeys | None) -> None:
+        self._router, self._topic, self._wanted, self._watched = router, topic, wanted, watched
         self._last: dict[bytes, Record] = {}  # with the tombstones, which hide the values in former partitions
         self._rivals: dict[bytes, list[Record]] = {}  # the last records of a key's other partitions
         self._counts = partition_counts(topic)
@@ -63,9 +66,13 @@ class _Reader:
             marks[partition] = Mark(await self._read_partition(partition, each.start), self._topic.id)
         if await self._has_stray_keys() and len(self._counts) > 1:
             topic = replace(self._topic, config={**self._topic.config, "grown_from": "unknown"})
-            return await _Reader(self._router, topic, self._wanted).read()
+            return await _Reader(self._router, topic, self._wanted, self._watched).read()
+        if self._watched is not None:
+            self._watched.on_listed(self._last.values())
+            for partition, mark in marks.items():
+                self._watched.on_moved(partition.partition, mark.position.offset)
         records = tuple(record for _, record in sorted(self._last.items()) if record.value is not None)
-        return Snapshot(KeyListing(records, self._is_complete, tuple(self._gaps)), marks, self._topic.id, self._last)
+        return Snapshot(KeyListing(records, self._is_complete, tuple(self._gaps)), marks, self._watched)
 
     async def _has_stray_keys(self) -> bool:
         """The get also makes the mesh keep the tombstones that hide records in unexpected partitions."""
@@ -115,6 +122,8 @@ class _Reader:
         fetched = decode_fetched(response)
         if fetched.topic_id != self._topic.id:
             raise UnknownTopicError(f"topic {partition.topic!r} was deleted and created again during the listing")
+        if self._watched is not None:
+            self._watched.on_horizon(partition.partition, offset, fetched.tombstone_horizon)
         return fetched.batches, fetched.stable_end
 
     def _pass_missing(
@@ -133,6 +142,8 @@ class _Reader:
         if batch.end_offset <= position.offset:
             return position
         for records in decode_records(batch, *partition, position.offset):
+            if self._watched is not None:
+                self._watched.on_listed(records)
             for record in records:
                 if record.key is not None:
                     self._last[record.key] = self._choose(record, self._last.get(record.key))
