@@ -19,6 +19,7 @@
 #include "client/cli/help_text.h"
 #include "client/cli/kv/commands.h"
 #include "client/cli/link/commands.h"
+#include "client/cli/literal_words.h"
 #include "client/cli/parse.h"
 #include "client/cli/plain_sockets/commands.h"
 #include "client/cli/scaling/commands.h"
@@ -140,7 +141,7 @@ int run(int argc, char** argv) {
         argv[argc - 1] = help_flag;
     }
     try {
-        app.parse(argc, argv);
+        parse_literally(app, {argv + std::min(argc, 1), argv + argc});
     } catch (const CLI::ParseError& error) {
         return app.exit(error) == 0 ? kDone : kUsage;
     }

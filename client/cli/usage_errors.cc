@@ -3,6 +3,7 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 
+#include "client/cli/literal_words.h"
 #include "client/cli/output/complaint.h"
 #include "client/cli/output/table.h"
 #include "client/cli/parse.h"
@@ -43,7 +44,7 @@ std::string unknown_option(const CLI::App& command, const std::string& word) {
 std::string cause_of(const CLI::App& root, const CLI::App& command, const CLI::Error& error) {
     const auto code = static_cast<CLI::ExitCodes>(error.get_exit_code());
     if (code != CLI::ExitCodes::RequiredError && code != CLI::ExitCodes::ExtrasError) return error.what();
-    std::vector<std::string> unknown = root.remaining(true);
+    std::vector<std::string> unknown = unparsed_words(root);
     std::erase(unknown, "--");
     const bool lacks_command = !command_names(command).empty();
     if (lacks_command && unknown.empty())

@@ -75,7 +75,8 @@ void add_kv_commands(CLI::App& app, Context& context) {
 
     auto* watch =
         add(*noun, "watch", "Print the last values, and then every change", "sedge kv watch settings 'boiler/#'",
-            "A line on standard error marks the end of the present values. A deleted key has no value.");
+            "A line on standard error marks the end of the present values. A key that has gone, for whatever reason, "
+            "is printed without a value.");
     add_kv_format(*add_listing_verb(watch, *arguments), *arguments);
     run(watch, context, arguments, kv_watch);
 }

@@ -13,6 +13,7 @@
 #include "client/cli/parse.h"
 #include "client/cli/stop_signal.h"
 #include "client/key_values.h"
+#include "schema/keys/key_writes.h"
 #include "schema/keys/last_value_table.h"
 #include "schema/text/json_views.h"
 #include "schema/util/printable.h"
@@ -82,8 +83,12 @@ KeyCondition condition_of(const KvArguments& arguments) {
     return {arguments.if_offset ? std::optional(Offset{*arguments.if_offset}) : std::nullopt, arguments.if_absent};
 }
 
+bool looks_like_filter(const std::string& key) {
+    return key.find_first_of("+#") != std::string::npos && check_key_filter(key).ok();
+}
+
 int report_change(const Context& context, const KeyValues& store, const KvArguments& arguments, const std::string& verb,
-                  const KeyChange& change) {
+                  const std::string& outcome, const KeyChange& change) {
     using json_views::Json;
     const Json offset = change.offset ? Json(change.offset->value) : Json();
     if (!change.status.ok()) {
@@ -93,7 +98,7 @@ int report_change(const Context& context, const KeyValues& store, const KvArgume
         return report_kv_failure(context, store, verb + " " + key_in_topic(arguments), arguments.topic, change.status);
     }
     const Json place{{"topic", arguments.topic}, {"partition", change.partition.value}, {"offset", offset}};
-    const std::string text = (verb == "put" ? "stored at offset " : "deleted at offset ") + offset.dump() + "\n";
+    const std::string text = outcome + " at offset " + offset.dump() + "\n";
     return print(context.json ? json_views::document(place, kIndented) : text) ? kDone : kLeftUndone;
 }
 
@@ -172,12 +177,28 @@ int kv_put(const Context& context, const KvArguments& arguments) {
     KeyValues store(context.connect_options(), context.timeout_ms);
     const KeyChange change =
         store.put(arguments.topic, as_bytes(arguments.key), as_bytes(value), condition_of(arguments));
-    return report_change(context, store, arguments, "put", change);
+    return report_change(context, store, arguments, "put", "stored", change);
 }
 
 int kv_delete(const Context& context, const KvArguments& arguments) {
     KeyValues store(context.connect_options(), context.timeout_ms);
-    return report_change(context, store, arguments, "delete",
+    std::string outcome = "deleted";
+    // A key may contain wildcards, so only a lookup can tell it from a filter.
+    if (looks_like_filter(arguments.key) && !arguments.if_offset) {
+        const auto found = store.get(arguments.topic, as_bytes(arguments.key));
+        if (!found.ok() && !can_write_without_lookup(found.status().code, {}))
+            return report_kv_failure(context, store, "delete " + key_in_topic(arguments), arguments.topic,
+                                     found.status());
+        if (!found.ok()) {
+            complain("note: `kv delete` takes one key, not a filter; other keys keep their values");
+            outcome = "stored a tombstone for exactly this key";
+        } else if (!*found) {
+            complain("`kv delete` takes one key, not a filter, and there is no key " + key_in_topic(arguments) +
+                     "; find the keys with `sedge kv list`, and delete each");
+            return kRefused;
+        }
+    }
+    return report_change(context, store, arguments, "delete", outcome,
                          store.remove(arguments.topic, as_bytes(arguments.key), condition_of(arguments)));
 }
 

@@ -1,6 +1,7 @@
 """`sedge kv` and the keys of the HTTP API."""
 
 import json
+import os
 import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -260,3 +261,52 @@ def test_without_a_majority_no_read_passes_for_an_absent_key_and_each_names_the_
     with ThreadPoolExecutor() as pool:
         for said in pool.map(lambda words: refusal(sedge, "kv", *words, code=4), [("get", "t", "k"), ("list", "t")]):
             assert "majority of the voters" in said
+
+
+def test_arguments_arrive_as_they_were_typed(node):
+    sedge = Sedge(node)
+    sedge.run("topic", "create", "t", *TABLE)
+    for word in (
+        "++",
+        "[a,b]",
+        "[]",
+        "{}",
+        "%%",
+        "a=",
+        "get",
+        "topic",
+        "help",
+        "-",
+        "-5",
+        " ",
+        "'a'",
+        "$SYS",
+        "\udcff",
+    ):
+        sedge.run("kv", "put", "t", word, word, stdin=b"not this")
+        assert sedge.run("kv", "get", "t", word).stdout == os.fsencode(word) + b"\n"
+    assert sedge.lines("kv", "list", "t", "[a,b]", "[]") == ["[]\t[]", "[a,b]\t[a,b]"]
+    sedge.run("kv", "put", "t", "--", "--json=", "", stdin=b"not this")
+    assert sedge.run("kv", "get", "t", "--", "--json=").stdout == b"\n"
+    assert "'++' is one argument too many" in refusal(sedge, "topic", "delete", "t", "++", code=2)
+    assert "'' is not a whole number" in refusal(sedge, "kv", "put", "t", "k", "--if-offset=", "0", code=2)
+
+
+def test_a_delete_takes_no_filter(node):
+    sedge = Sedge(node)
+    sedge.run("topic", "create", "t", *TABLE)
+    fill(sedge, "t", [("a/1", "kept"), ("a/+", "an odd key")])
+    assert "not a filter" in refusal(sedge, "kv", "delete", "t", "a/#")
+    assert sedge.lines("kv", "delete", "t", "a/+") == ["deleted at offset 2"]
+    assert sedge.lines("kv", "list", "t") == ["a/1\tkept"]
+
+
+def test_a_put_takes_no_key_that_a_get_refuses(node):
+    sedge, longest = Sedge(node), "k" * 65_535
+    sedge.run("topic", "create", "t", "-p", 2, *TABLE)
+    sedge.run("kv", "put", "t", longest, "v")
+    assert sedge.lines("kv", "get", "t", longest) == ["v"]
+    assert "at most 65535" in refusal(sedge, "kv", "put", "t", longest + "k", "v")
+    fill(sedge, "t", [(longest + "k", "produced")])
+    sedge.run("kv", "delete", "t", longest + "k")
+    assert len(sedge.lines("kv", "list", "t")) == 1
