@@ -58,6 +58,13 @@ bool may_reveal_commits(const RequestBody& request) {
            !std::holds_alternative<CommitOffsetsRequest>(request);
 }
 
+// Tools do that on connections of their own. The member reads nothing, so the request is harmless even if it is late.
+bool removes_paused_member(const ConsumerGroups& groups, const ConsumerHeartbeatRequest& request) {
+    const auto group = request.leave ? groups.find(request.group) : groups.end();
+    const GroupMember* member = group == groups.end() ? nullptr : group->second.members.find(request.member);
+    return member != nullptr && member->is_paused();
+}
+
 Partition& log_of(const Topic& topic) { return *topic.partitions.front(); }
 
 }  // namespace
@@ -233,7 +240,8 @@ void GroupLog::on_request(Now now, Topic& topic, const ConnectionId& from, const
         return store_commit(now, topic, from.stamp, policy,
                             commit_in_order(now, asker, request.body, std::move(capacity)));
     }
-    if (const auto* beat = std::get_if<ConsumerHeartbeatRequest>(&request.body)) {
+    const auto* beat = std::get_if<ConsumerHeartbeatRequest>(&request.body);
+    if (beat != nullptr && !removes_paused_member(term_.coordinator->groups(), *beat)) {
         if (Status status = term_.commits.admit(now.monotonic_ms, from.stamp, *beat); !status.ok())
             return responder_.reject(from, request.correlation_id, std::move(status));
     }

@@ -30,6 +30,21 @@ Status offset_not_assigned(const GroupOffset& offset) {
                                          "' is not this member's; nothing was committed"};
 }
 
+// Kafka's consumer commits by name before it gives up a deleted topic. A new topic may have that name by now.
+// Returns true if it has dropped an offset.
+bool drop_offsets_of_deleted_topics(const GroupStore& store, const GroupMember& member,
+                                    std::vector<GroupOffset>& offsets) {
+    std::set<PartitionIndex> deleted;
+    for (const GroupMember::Partitions* held : {&member.assigned, &member.letting_go})
+        for (const auto& [id, since] : *held)
+            if (store.topics().find(id.topic) == nullptr) deleted.insert(id.partition);
+    const auto is_void = [&](const GroupOffset& each) {
+        const auto topic = deleted.contains(each.partition) ? store.find_topic(each.topic) : std::nullopt;
+        return topic && !member.may_commit({topic->topic, each.partition}, member.epoch);
+    };
+    return std::erase_if(offsets, is_void) > 0;
+}
+
 // The names and patterns that the members subscribe to. nullopt: a classic member's subscription is unreadable.
 std::optional<std::set<std::string>> subscriptions_of(const ConsumerGroup& group) {
     std::set<std::string> all;
@@ -141,6 +156,11 @@ Status GroupOffsets::check_limits(std::string_view group, const Changes& changes
 }
 
 Status GroupOffsets::commit(std::uint64_t now_ms, const GroupAsker& from, const CommitOffsetsRequest& request) {
+    if (const GroupMember* member = store_.group(request.group).members.find(request.member);
+        member != nullptr && member->kafka) {
+        CommitOffsetsRequest rest = request;
+        if (drop_offsets_of_deleted_topics(store_, *member, rest.offsets)) return commit(now_ms, from, rest);
+    }
     if (Status status = check_commit(request); !status.ok()) return status;
     const auto deletes = [&](const GroupOffset& each) {
         return request.is_classic && each.offset == kNoCommittedOffset;
