@@ -28,6 +28,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     fuzz_require(makes_sense, "what makes no sense changes nothing");
     const node::ConsumerGroup& group = store.group(kName);
     fuzz_require(node::describe_group(store, group).members.size() == store.usage().members);
+    fuzz_require(node::describe_members(store, group.members).members.size() == group.members.by_id.size());
 
     // What was read and is written again says the same.
     node::GroupStore again(catalogue, {});

@@ -272,6 +272,9 @@ void add_groups(const Corpus& corpus) {
     corpus.add("groups", "offsets_deleted", node::encode_offsets_deleted({first, second}));
     corpus.add("groups", "idle", node::encode_idle_record(60'000));
     corpus.add("groups", "static_member", node::encode_members_record({1, {{"b", {1, 10'000, {"plant.*"}, {{first, 1}}, {}, "edge", {"a"}}}}}));
+    node::GroupMember consumer{2, 45'000, {}, {{first, 1}}, {{second, 1}}};
+    consumer.set_kafka({"client", "/host", {"t"}, {"u*"}, "u.*", 9'000, true, false, {second}});
+    corpus.add("groups", "kafka_member", node::encode_members_record({2, {{"k", consumer}}}));
     Buffer assignment;  // of Kafka's consumer protocol: partition 3 of topic "t"
     for (const int each : {0, 0, 0, 0, 0, 1, 0, 1, 116, 0, 0, 0, 1, 0, 0, 0, 3}) assignment.push_back(static_cast<std::byte>(each));
     corpus.add("groups", "assignment", assignment);

@@ -24,11 +24,14 @@ SHORT = [
     "TestPauseIssue.*",
     "TestPooling",
     "TestGroupSimple",
+    "Test848RegexBrokerResolves",
     "TestHookPollStart",
     "TestClient_Produce.*",
     "TestLookbackMilli",
     "TestConsumeMaxDecompressBatchBytes",
 ]
+# The variants for KIP-848. A test passes even if it has skipped them.
+NEW_PROTOCOL = {"TestGroupSimple": ["848"], **{name: ["range/848", "sticky/848", "sticky/848/static"] for name in LONG}}
 
 
 @pytest.fixture
@@ -54,6 +57,9 @@ def run_tests(patterns: list[str], brokers: list[Node]) -> None:
     assert done.returncode == 0
     for pattern in patterns:
         assert re.search(f"^--- PASS: {pattern} ", done.stdout, re.MULTILINE), f"{pattern} did not run"
+        for variant in NEW_PROTOCOL.get(pattern, []):
+            assert f"--- PASS: {pattern}/{variant} " in done.stdout, f"{pattern}/{variant} did not run"
+    assert "skipping validation" not in done.stdout, "a commit got STALE_MEMBER_EPOCH, so a test checked nothing"
     assert [broker.stop() for broker in brokers] == [0] * len(brokers)
 
 

@@ -17,6 +17,7 @@ bool loses_its_order(KafkaBug bug, const RequestBody& request) {
         case KafkaBug::unordered_offsets:
             return add != nullptr && !add->groups.empty() && !add->groups[0].offsets.empty();
         case KafkaBug::unordered_batches: return std::holds_alternative<ProduceManyRequest>(request);
+        case KafkaBug::unordered_heartbeats: return std::holds_alternative<ConsumerHeartbeatRequest>(request);
         default: return false;
     }
 }
@@ -24,14 +25,16 @@ bool loses_its_order(KafkaBug bug, const RequestBody& request) {
 }  // namespace
 
 std::span<const KafkaBugName> kafka_bugs() {
-    static constexpr std::array<KafkaBugName, 8> kAll{{{KafkaBug::endless_deadline, "endless_deadline"},
-                                                       {KafkaBug::unordered_commits, "unordered_commits"},
-                                                       {KafkaBug::unordered_ends, "unordered_ends"},
-                                                       {KafkaBug::unordered_offsets, "unordered_offsets"},
-                                                       {KafkaBug::unordered_batches, "unordered_batches"},
-                                                       {KafkaBug::trust_arrival, "trust_arrival"},
-                                                       {KafkaBug::unconverted_stamps, "unconverted_stamps"},
-                                                       {KafkaBug::kept_epoch, "kept_epoch"}}};
+    static constexpr std::array<KafkaBugName, 10> kAll{{{KafkaBug::endless_deadline, "endless_deadline"},
+                                                        {KafkaBug::unordered_commits, "unordered_commits"},
+                                                        {KafkaBug::unordered_ends, "unordered_ends"},
+                                                        {KafkaBug::unordered_offsets, "unordered_offsets"},
+                                                        {KafkaBug::unordered_batches, "unordered_batches"},
+                                                        {KafkaBug::trust_arrival, "trust_arrival"},
+                                                        {KafkaBug::unconverted_stamps, "unconverted_stamps"},
+                                                        {KafkaBug::kept_epoch, "kept_epoch"},
+                                                        {KafkaBug::unordered_heartbeats, "unordered_heartbeats"},
+                                                        {KafkaBug::epoch_as_report, "epoch_as_report"}}};
     return kAll;
 }
 
@@ -39,7 +42,14 @@ void plant_in_stamp(KafkaBug bug, std::uint64_t now_ms, gateway::EncodedRequest&
     if (bug == KafkaBug::none) return;
     if (bug == KafkaBug::trust_arrival) request.stamp.sent_after_ms = now_ms;
     if (bug == KafkaBug::kept_epoch) request.stamp.raises_epoch = false;
-    if (loses_its_order(bug, std::get<Request>(decode_request(request.header)).body)) request.stamp.connection = 0;
+    Request decoded = std::get<Request>(decode_request(request.header));
+    if (loses_its_order(bug, decoded.body)) request.stamp.connection = 0;
+    auto* heartbeat = std::get_if<ConsumerHeartbeatRequest>(&decoded.body);
+    if (bug != KafkaBug::epoch_as_report || heartbeat == nullptr) return;
+    heartbeat->owned.emplace();
+    Buffer changed;
+    encode_request(decoded.correlation_id, decoded.body, changed);
+    request.header = std::move(changed);
 }
 
 void plant_in_forward(KafkaBug bug, std::int64_t ahead_ms, Buffer& frame) {

@@ -11,14 +11,16 @@ namespace sedge::sim {
 
 enum class KafkaBug : std::uint8_t {
     none,
-    endless_deadline,    // a target takes a forwarded request after its client was told to retry
-    unordered_commits,   // the coordinator applies an OffsetCommit that a later one has superseded
-    unordered_ends,      // the same for EndTxn
-    unordered_offsets,   // the same for TxnOffsetCommit
-    unordered_batches,   // a partition takes a batch of an aborted transaction
-    trust_arrival,       // the gateway takes a request for as young as its arrival
-    unconverted_stamps,  // a forwarded stamp stays in the clock of the forwarding node
-    kept_epoch,          // EndTxn 5 does not raise the epoch
+    endless_deadline,      // a target takes a forwarded request after its client was told to retry
+    unordered_commits,     // the coordinator applies an OffsetCommit that a later one has superseded
+    unordered_ends,        // the same for EndTxn
+    unordered_offsets,     // the same for TxnOffsetCommit
+    unordered_batches,     // a partition takes a batch of an aborted transaction
+    trust_arrival,         // the gateway takes a request for as young as its arrival
+    unconverted_stamps,    // a forwarded stamp stays in the clock of the forwarding node
+    kept_epoch,            // EndTxn 5 does not raise the epoch
+    unordered_heartbeats,  // the coordinator applies a superseded ConsumerGroupHeartbeat
+    epoch_as_report,       // a consumer that repeats its epoch counts as having given its partitions up
 };
 
 struct KafkaBugName {

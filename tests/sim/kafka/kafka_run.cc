@@ -7,6 +7,7 @@
 #include "node/core/base/feature_level.h"
 #include "node/core/peer/peer_envelope.h"
 #include "tests/sim/kafka/model_committers.h"
+#include "tests/sim/kafka/model_members.h"
 #include "tests/sim/kafka/model_producer.h"
 #include "tests/sim/violation.h"
 
@@ -46,6 +47,8 @@ class KafkaRun {
     Random random_;
     std::list<ModelProducer> producers_;  // the last one writes to the topic "purged"
     std::list<ModelConsumer> consumers_;
+    MemberLedger ledger_;
+    std::list<ModelMember> members_;
     NativeCommitter native_{scene_};
 };
 
@@ -78,7 +81,9 @@ void KafkaRun::form_mesh() {
                                          ModelProducer::kPartitions,
                                          kKafkaNodes,
                                          {{"min_insync", "2"}, {"linger", world_.time.draw_linger()}}};
-        require(world_.ask(request).error() == nullptr, "a topic can be created");
+        const auto created = world_.ask(request);
+        require(created.error() == nullptr, "a topic can be created");
+        ledger_.topics[topic] = std::get<TopicResponse>(created.body).topic.id;
     }
     world_.pass(500);
 }
@@ -105,6 +110,8 @@ void KafkaRun::start_clients() {
     producers_.emplace_back(scene_, "new", "t", true).start();
     producers_.emplace_back(scene_, "hasty", "purged", random_.one_in(2)).start();
     native_.commit();
+    for (const std::string name : {"ann", "bob", "static"})
+        members_.emplace_back(scene_, ledger_, name, name == "static").heartbeat();
 }
 
 // --- Faults ---
@@ -171,6 +178,9 @@ void KafkaRun::settle() {
         for (const ModelConsumer& each : consumers_) {
             if (!each.has_stopped()) return each.state();
         }
+        for (const ModelMember& each : members_) {
+            if (!each.is_settled()) return "the partitions are not shared out, and " + each.state();
+        }
         return native_.has_stopped() ? "" : "the native client waits";
     };
     for (std::uint64_t passed_ms = 0; !waiting().empty(); passed_ms += 200) {
@@ -211,10 +221,13 @@ MeshResult run_kafka(std::uint64_t seed, KafkaBug bug, bool is_verbose) {
 }
 
 std::span<const std::string_view> kafka_marks() {
-    static constexpr std::array<std::string_view, 12> kAll{"commits",
+    static constexpr std::array<std::string_view, 15> kAll{"commits",
                                                            "aborts",
                                                            "commits of members",
                                                            "commits without a member",
+                                                           "partitions given up",
+                                                           "members left",
+                                                           "static members paused",
                                                            "requests timed out",
                                                            "forwarded requests timed out",
                                                            "Produce given up",

@@ -229,6 +229,7 @@ TEST_CASE("Write the seeds of the Kafka fuzzer", "[.][kafka_corpus]") {
         write(std::string(api.name), 0, requests);
     }
     write("batch", 1, kafka_sample_batch());
+    write("regex", 1, as_bytes(R"(.*(?:^\Qa.b\E[0-2]?|(c\.\d)$).*)"));
     write("scram_first", 1, as_bytes("n,a=ann,n=ann,r=nonce"));
     write("scram_final", 1, as_bytes("c=biws,r=nonce,p=cHJvb2Y="));
 }

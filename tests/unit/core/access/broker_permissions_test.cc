@@ -89,6 +89,10 @@ std::vector<PermissionRow> permission_rows() {
         {ListGroupsRequest{}, kValidPrincipals, ok, true},
         {DescribeGroupRequest{"alarms"}, "apnghkcCM", ok, true},
         {DeleteGroupRequest{"alarms"}, "apkM", group_in_use, true},
+        {ConsumerHeartbeatRequest{"alarms", "x", 1}, "apngkcCM", unknown_member, true},
+        {ConsumerHeartbeatRequest{"alarms", "x", 1, {{"plant.t"}}}, "apncCM", unknown_member, true},
+        {ConsumerHeartbeatRequest{"alarms", "x", 1, {}, {{"*"}}}, "apnM", unknown_member, true},
+        {DescribeMembersRequest{"alarms"}, "apnghkcCM", ok, true},
         // The classic groups. The group has a native member by now.
         {JoinGroupRequest{"alarms", {}, {}, "consumer", {{"range"}}}, "apngkcCM", inconsistent_protocol, true},
         {SyncGroupRequest{"alarms", "x"}, "apngkcCM", unknown_member, true},

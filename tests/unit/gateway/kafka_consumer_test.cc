@@ -1,0 +1,103 @@
+// The translation of Kafka's consumer protocol (KIP-848).
+#include "node/gateway/kafka/codec/topic_regex.h"
+#include "tests/unit/gateway/kafka_exchange.h"
+
+namespace sedge::gateway::kafka {
+namespace {
+
+KafkaCall::Write beat_of(std::int64_t epoch, std::string_view regex = {}, std::string_view assignor = {}) {
+    return [=](KafkaWriter& out) {
+        out.text("group", "any group");
+        out.text("member", "m");
+        out.number("epoch", epoch);
+        out.text("regex", regex);
+        out.text("assignor", assignor);
+    };
+}
+
+std::string translated(std::string_view regex) {
+    const auto patterns = patterns_of_regex(regex);
+    if (!patterns.ok()) return "refused";
+    std::string all;
+    for (const std::string& each : *patterns) all += (all.empty() ? "" : " ") + each;
+    return all;
+}
+
+}  // namespace
+
+TEST_CASE("A regular expression becomes exactly the same patterns, or is refused") {
+    CHECK(translated("").empty());
+    CHECK(translated(R"(plant\..*)") == "plant.*");
+    CHECK(translated("(^a.*)|(^b$)") == "a* b");                        // as librdkafka joins them
+    CHECK(translated(".*(?:(?:^a.*)|(?:b$)|(?:c)).*") == "*b *c* a*");  // and franz-go
+    CHECK(translated(R"(\Qa.b\E?-[0-1_-])") == "a.-- a.-0 a.-1 a.-_ a.b-- a.b-0 a.b-1 a.b-_");
+    CHECK(translated(R"(a^b|a$b|a\*|a/b?|c/?)") == "c");
+    for (const char* regex : {"a.b", "a.+", "a*", "*", "a{2}", "[^a]", "[b-a]", "[a", "(a", "a)", "(?i)a", "\\w", "a\\",
+                              "\\d\\d", "\xc3\xa4?"}) {
+        CAPTURE(regex);
+        CHECK(translated(regex) == "refused");
+    }
+    CHECK(translated(std::string(4'000, '(')) == "refused");
+}
+
+TEST_CASE("A heartbeat's omitted fields stay omitted, and its response has the assignment") {
+    KafkaRig rig;
+    rig.send(request_of(ApiKey::consumer_group_heartbeat, 1, beat_of(2)));
+    const auto request = waiting<ConsumerHeartbeatRequest>(rig);
+    CHECK((request.epoch == 2 && !request.topics && !request.patterns && !request.owned && !request.rebalance_ms));
+    CHECK(rig.requests.at(0).stamp.is_ordered());
+    rig.respond(0);
+    using namespace std::string_literals;
+    CHECK(as_text(rig.received).substr(15) ==
+          "\0\2m\0\0\0\3\0\0\x0b\xb8\1\2"s + std::string(16, 0) + "\2\0\0\0\2\0\0\0"s);
+
+    const KafkaFields paused =
+        exchange(rig, ApiKey::consumer_group_heartbeat, 1, beat_of(-2), [](const RequestBody& body) {
+            CHECK(std::get<ConsumerHeartbeatRequest>(body).will_return);
+            return ConsumerHeartbeatResponse{};
+        });
+    CHECK((paused.number("epoch") == -2 && paused.is_null("assignment")));
+    const auto nameless = [](KafkaWriter& out) { out.text("group", "g"); };
+    CHECK(exchange(rig, ApiKey::consumer_group_heartbeat, 0, nameless).text("member") == "consumer-4");
+}
+
+TEST_CASE("A consumer that cannot be served gets the reason, and the node logs it") {
+    const auto refusal = [](const KafkaCall::Write& write, ErrorCode code = ErrorCode::busy,
+                            ApiKey key = ApiKey::consumer_group_heartbeat) {
+        KafkaRig rig;
+        const KafkaFields response = exchange(rig, key, 1, write, failing_with(code));
+        CHECK((rig.refusals.size() == 1 && !response.text("message").empty()));
+        return error_of(response);
+    };
+    CHECK(refusal(beat_of(-3)) == KafkaError::invalid_request);
+    CHECK(refusal(beat_of(0, "a+")) == KafkaError::invalid_regular_expression);
+    CHECK(refusal(beat_of(0, "a", "mine")) == KafkaError::unsupported_assignor);
+    CHECK(refusal(beat_of(0), ErrorCode::unknown_api) == KafkaError::unsupported_version);
+    CHECK(refusal(beat_of(0), ErrorCode::rebalancing) == KafkaError::coordinator_load_in_progress);
+    CHECK(refusal(beat_of(0), ErrorCode::group_in_use) == KafkaError::unreleased_instance_id);
+    CHECK(refusal(beat_of(1), ErrorCode::stale_generation) == KafkaError::fenced_member_epoch);
+    CHECK(refusal([](KafkaWriter&) {}, ErrorCode::busy, ApiKey::share_group_heartbeat) ==
+          KafkaError::unsupported_version);
+}
+
+TEST_CASE("group.version is advertised only at feature level 4") {
+    KafkaRig rig;
+    rig.has_level_4 = GENERATE(false, true);
+    exchange(rig, ApiKey::api_versions, 3, [](KafkaWriter&) {});
+    CHECK((as_text(rig.received).find("group.version") != std::string_view::npos) == rig.has_level_4);
+}
+
+TEST_CASE("ConsumerGroupDescribe shows a handover, and leaves classic groups to DescribeGroups") {
+    KafkaRig rig;
+    const auto describe = [&rig](const KafkaRig::Node& node) {
+        const auto write = [](KafkaWriter& out) { write_sample(out, api_of(ApiKey::consumer_group_describe).request); };
+        return exchange(rig, ApiKey::consumer_group_describe, 1, write, node).items("groups").at(0);
+    };
+    const KafkaFields group = describe(plausible_reply), member = group.items("members").at(0);
+    CHECK(group.text("state") == "Reconciling");
+    CHECK(member.items("assignment").at(0).items("topics").at(0).items("partitions").size() == 2);
+    CHECK(member.items("target").at(0).items("topics").at(0).items("partitions").size() == 1);
+    CHECK(error_of(describe(failing_with(ErrorCode::inconsistent_protocol))) == KafkaError::group_id_not_found);
+}
+
+}  // namespace sedge::gateway::kafka
