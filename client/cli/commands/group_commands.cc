@@ -92,6 +92,7 @@ Result<std::vector<PartitionIndex>> chosen_partitions(Admin& admin, const GroupA
 
 // What --dry-run prints: where the group would go on, beside where it is.
 int show_planned_seek(const Context& context, const std::string& name, const DescribeGroupResponse& group, const std::vector<CommittedOffset>& offsets) {
+    if (!group.members.empty()) complain("note: group " + name + " has members at the moment; stop them before the real seek");
     if (context.json) return print(committed_json(name, offsets, true, kIndented)) ? kDone : kLeftUndone;
     Offsets committed;
     for (const auto& each : group.offsets) committed[{each.topic, each.partition.value}] = each.offset;
@@ -152,11 +153,7 @@ int group_seek(const Context& context, const GroupArguments& arguments) {
 
     const auto before = admin.describe_group(arguments.name);
     if (arguments.dry_run) {
-        if (before.ok()) {
-            const int code = show_planned_seek(context, arguments.name, *before, offsets);
-            if (before->members.empty()) return code;
-            return fail({ErrorCode::group_in_use, "group '" + arguments.name + "' has members that are reading; stop them before the real seek"});
-        }
+        if (before.ok()) return show_planned_seek(context, arguments.name, *before, offsets);
         if (before.status().code != ErrorCode::unknown_group) return fail(before.status());
         complain("note: the real seek would create the group: " + with_suggestion(admin, before.status(), arguments.name).message);
         return show_planned_seek(context, arguments.name, {}, offsets);

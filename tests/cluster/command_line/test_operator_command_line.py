@@ -133,18 +133,6 @@ def test_a_dry_run_changes_nothing(sedge):
     assert sedge.lines("consume", "t", "-g", "g", "-e") == ["b"]
 
 
-def test_a_dry_run_of_a_seek_fails_as_the_real_one(sedge):
-    sedge.run("topic", "create", "t")
-    seek = ("group", "seek", "g", "--topic", "t", "--to", "latest")
-    with sedge.spawn("consume", "t", "-g", "g") as member:
-        try:
-            wait_until(lambda: any(each["members"] for each in sedge.json("group", "list")["groups"]), "a member")
-            dry, real = sedge.run(*seek, "--dry-run", ok=False), sedge.run(*seek, ok=False)
-        finally:
-            member.kill()
-    assert dry.returncode == real.returncode == 1 and b"would go on" in dry.stdout and b"group_in_use" in dry.stderr
-
-
 def test_a_mesh_of_three_with_one_copy(new_node):
     mesh = Mesh(new_node, 3).start()
     sedge = Sedge(mesh.nodes[0])
