@@ -46,6 +46,7 @@ sedge_batch(io_configuration COLD node/*.cc node/io/config node/io/diagnostics n
 sedge_batch(client client/*.cc client/net client/produce)
 sedge_batch(cli_records client/cli/commands client/cli/input client/cli/output)
 sedge_batch(cli_files client/cli/csv client/cli/ship)
+sedge_batch(cli_ship client/cli/ship/engine client/cli/ship/files)
 sedge_batch(cli_options COLD client/cli client/cli/*/command.cc client/cli/*/commands.cc client/bench/bench_commands.cc
     client/cli/commands/compact_command.cc client/cli/commands/purge_command.cc)
 sedge_batch(cli_backup COLD client/cli/backup)

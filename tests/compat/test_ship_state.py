@@ -13,7 +13,7 @@ from harness import Sedge
 LOG = "/proc/self/cwd/app.log"  # an absolute path that suits every machine
 
 
-@pytest.mark.parametrize("version", [1])
+@pytest.mark.parametrize("version", [1, 2])
 def test_a_new_topic_gets_the_lines_that_the_state_knows(new_node, tmp_path, monkeypatch, version):
     shutil.copy(Path(__file__).parent / f"ship/version-{version}.state", tmp_path / "state")
     monkeypatch.chdir(tmp_path)

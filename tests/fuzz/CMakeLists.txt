@@ -19,6 +19,7 @@ target_link_libraries(fuzz_csv PRIVATE sedge_cli_parts)
 target_link_libraries(fuzz_far_systems PRIVATE sedge_cli_parts)
 target_link_libraries(fuzz_json PRIVATE sedge_cli_parts)
 target_link_libraries(fuzz_mosquitto_files PRIVATE sedge_cli_parts)
+target_link_libraries(fuzz_ship_archive PRIVATE sedge_cli_parts)
 target_link_libraries(fuzz_ship_state PRIVATE sedge_cli_parts)
 target_link_libraries(fuzz_mqtt_engine PRIVATE sedge_mqtt_world)
 

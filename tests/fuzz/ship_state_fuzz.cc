@@ -1,5 +1,5 @@
 // The state file of `sedge ship`.
-#include "client/cli/ship/state.h"
+#include "client/cli/ship/engine/positions.h"
 #include "schema/batch/crc32c.h"
 #include "schema/util/little_endian.h"
 #include "tests/fuzz/fuzz_input.h"
@@ -23,9 +23,14 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     for (Track& track : state->tracks) {
         if (track.runs.empty() || track.generations.empty()) continue;
         const OriginCursor cursor{Offset{size}, Epoch{track.runs.back().epoch}};
-        const Mark before = stored_mark(track, track.generations.front(), cursor);
-        epoch_for(track, track.generations.back().number, cursor);
-        fuzz_require(stored_mark(track, track.generations.front(), cursor) == before, "a new run moves no position");
+        const Positions before = positions_at(track, cursor);
+        begin_run(track, track.generations.back().number, cursor);
+        fuzz_require(positions_at(track, cursor) == before, "a new run moves no position");
+        for (Generation& each : track.generations) {
+            thin(each.sketch, kCoarseSketchLines);
+            fuzz_require(missing_bytes(track, each, before.at(each.number)) <= each.seen.offset(),
+                         "no more is lost than was there");
+        }
     }
     return 0;
 }

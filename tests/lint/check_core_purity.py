@@ -53,7 +53,7 @@ def declared_unordered(code):
 
 def main():
     complaints, checked = Complaints(), 0
-    sources = [path for path in files(".h", ".cc") if name_of(path).startswith(("node/core/", "node/gateway/", "schema/"))]
+    sources = [path for path in files(".h", ".cc") if name_of(path).startswith(("node/core/", "node/gateway/", "schema/", "client/cli/ship/engine/", "client/cli/ship/files/"))]
     codes = {path: without_comments(path.read_text()) for path in sources}
     # A member is declared in the header and iterated in the source of the same name: its trailing underscore makes it a member.
     for path, code in codes.items():

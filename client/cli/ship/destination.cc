@@ -19,6 +19,7 @@ constexpr std::size_t kLargestBatchBytes = 256U << 10, kSmallestBatchBytes = 4U 
 // For a batch's header and the header of a piece; for the framing of a record; for that of a header.
 constexpr std::size_t kBatchFrameBytes = 128, kRecordFrameBytes = 16, kHeaderFrameBytes = 12;
 constexpr std::size_t kShortestPieceBytes = 64;
+constexpr std::string_view kFileHeader = "ship.file";
 constexpr std::chrono::milliseconds kWaitSlice{100};
 
 // Stands where a link names its mesh.
@@ -31,6 +32,8 @@ std::string source_id(const Track& track) {
 // Stands where a link names its topic.
 std::string source_name(const Track& track) {
     std::string name(excerpt(std::string_view(track.path).substr(track.path.rfind('/') + 1)));
+    std::ranges::replace_if(
+        name, [](char each) { return each == '*' || each == '?'; }, '_');
     return check_topic_name(name).ok() ? name : "file";
 }
 
@@ -69,10 +72,21 @@ Result<Response> Destination::call(const RequestBody& request, const SharedBytes
     return Status{ErrorCode::bad_request, "the node's response makes no sense"};
 }
 
+void Destination::compare_with_last(const TopicInfo& topic) {
+    const auto continues = [](const PartitionInfo& earlier, const PartitionInfo& now) {
+        return earlier.epoch == now.epoch && earlier.high_watermark <= now.high_watermark;
+    };
+    if (!topic_.partitions.empty() &&
+        (topic.id != topic_.id || !std::ranges::equal(topic_.partitions, topic.partitions, continues)))
+        has_sign_of_loss_ = true;
+    topic_ = topic;
+}
+
 Result<OriginCursor> Destination::read_cursor(Track& track) {
     const auto described = call<TopicResponse>(DescribeTopicRequest{arguments_.topic, Operation::write});
     if (!described.ok()) return described.status();
     const TopicInfo& topic = described->topic;
+    compare_with_last(topic);
     const auto partitions = static_cast<std::uint32_t>(topic.partitions.size());
     if (partitions == 0) return Status{ErrorCode::unknown_partition, "the topic has no partitions"};
     if (is_compacted(topic))
@@ -95,6 +109,9 @@ Result<OriginCursor> Destination::read_cursor(Track& track) {
 ReadLimits Destination::limits_for(const Track& track) const {
     std::size_t per_record = kRecordFrameBytes + key_of(track).size();
     for (const RecordHeader& each : headers_) per_record += kHeaderFrameBytes + each.name.size() + each.value.size();
+    std::size_t longest_match = 0;
+    for (const Generation& each : track.generations) longest_match = std::max(longest_match, each.match.size());
+    if (track.is_pattern) per_record += kHeaderFrameBytes + kFileHeader.size() + longest_match;
     const std::size_t capacity = max_batch_bytes_ - kBatchFrameBytes;
     return {capacity - std::min(capacity, per_record), std::min(capacity, batch_bytes_), per_record};
 }
@@ -102,21 +119,29 @@ ReadLimits Destination::limits_for(const Track& track) const {
 Status Destination::append(const Track& track, const Lines& lines, const OriginCursor& from, const OriginCursor& to,
                            Offset repeated_to) {
     std::vector<RecordHeader> headers = headers_;
-    if (lines.is_piece) headers.push_back({"ship.continues", as_bytes("1")});
+    if (lines.ending != Lines::Ending::delimiter)
+        headers.push_back({lines.ending == Lines::Ending::piece ? "ship.continues" : "ship.unfinished", as_bytes("1")});
+    if (track.is_pattern && !lines.values.empty()) {
+        const std::size_t fixed_bytes = track.path.rfind('/', track.path.find_first_of("*?")) + 1;
+        headers.push_back(
+            {kFileHeader, as_bytes(std::string_view(track.find(lines.generation)->match).substr(fixed_bytes))});
+    }
     BatchBuilder builder;
     const std::uint64_t now_ms = unix_time_ms();
     for (const std::string& value : lines.values) builder.add(now_ms, key_of(track), as_bytes(value), headers);
-    const Buffer plain = builder.finish();
+    const Buffer plain = lines.values.empty() ? make_hole({}, 1, {}) : builder.finish();
     const BatchHeader header = read_batch_header(plain).value();
 
     const std::string source = source_id(track), name = source_name(track);
     BatchExtension extension;
-    extension.origin = BatchOrigin{source, name, {lines.generation}, Offset{lines.offset}};
     extension.step = CursorStep{source, name, track.id, {}, from, to};
-    extension.lines = ShippedLines{
-        {source_tag(track.id, {}), Epoch{lines.generation}, Offset{lines.offset}, Offset{lines.end.offset()}},
-        lines.delimiter_bytes,
-        repeated_to};
+    if (!lines.values.empty()) {
+        extension.origin = BatchOrigin{source, name, {lines.generation}, Offset{lines.offset}};
+        extension.lines = ShippedLines{
+            {source_tag(track.id, {}), Epoch{lines.generation}, Offset{lines.offset}, Offset{lines.end.offset()}},
+            lines.delimiter_bytes,
+            repeated_to};
+    }
     ProduceRequest request;
     request.topic = arguments_.topic;
     request.partition = PartitionIndex{track.partition};
@@ -125,6 +150,8 @@ Status Destination::append(const Track& track, const Lines& lines, const OriginC
     batch_bytes_ = std::clamp(stored.ok() ? batch_bytes_ + batch_bytes_ / 8 : batch_bytes_ / 2, kSmallestBatchBytes,
                               kLargestBatchBytes);
     if (!stored.ok()) return stored.status();
+    if (track.partition < topic_.partitions.size())
+        topic_.partitions[track.partition].high_watermark = stored->offset + 1;
     return stored->duplicate ? Status{ErrorCode::out_of_order_sequence, "the cursor has moved"} : Status{};
 }
 

@@ -2,28 +2,23 @@
 #pragma once
 
 #include "client/cli/descriptor.h"
-#include "client/cli/ship/state.h"
+#include "client/cli/ship/engine/state_store.h"
 
 namespace sedge::cli::ship {
-
-inline constexpr const char* kNewStateAdvice =
-    "; a new state file ships the current files again, or with --from end only their new lines";
 
 class StateFile {
   public:
     // Locks and reads the file. One that does not exist has no tracks.
-    Status open(const std::string& path, const std::string& topic);
-    State& state() { return state_; }
-    // Atomic and durable. Writes nothing if nothing has changed.
-    Status save();
+    Result<State> open(const std::string& path, const std::string& topic);
+    // Atomic and durable.
+    Status replace_with(ByteView bytes);
 
   private:
-    Status replace_with(ByteView bytes) const;
+    Status sync_folder();
 
     std::string path_;
     Descriptor lock_;
-    State state_;
-    Buffer saved_;
+    bool is_folder_synced_ = false;
 };
 
 }  // namespace sedge::cli::ship

@@ -237,7 +237,7 @@ def test_an_older_a_damaged_and_a_lost_state(ship):
     for content, cause in (
         (older, "older copy"),
         (older[:30] + b"?" + older[31:], "damaged"),
-        (older[:8] + b"\x02" + older[9:], "version 2"),
+        (older[:8] + b"\x03" + older[9:], "version 3"),
         (b"", "not a state file"),
     ):
         ship.state.write_bytes(content)
@@ -337,7 +337,10 @@ def test_mistakes_are_named(ship, tmp_path):
     assert b"belongs to topic 'logs'" in ship.sedge.run("ship", "other", *words, ok=False).stderr
     assert "rotated file of" in refusal(ship, ship.log.rotated("2.gz"))
     assert "not a regular file" in refusal(ship, tmp_path)
-    assert "is a pattern" in refusal(ship, "*.txt")
+    for name in ("pump.txt", "fan.txt"):
+        (tmp_path / name).touch()
+    assert "is a pattern for the dated files of one log" in refusal(ship, tmp_path / "*.txt")
+    assert "name only the latter" in refusal(ship, tmp_path / "*.log")
     ship.log.write("wide\n".encode("utf-16"))
     assert "UTF-16" in refusal(ship)
     ship.sedge.run("topic", "alter", "logs", "cleanup=compact")

@@ -1,0 +1,23 @@
+// What a cursor says about each generation of its track.
+#pragma once
+
+#include <map>
+
+#include "client/cli/ship/engine/state.h"
+
+namespace sedge::cli::ship {
+
+// By the number of the generation: the offset from which its lines are still to be sent.
+using Positions = std::map<std::uint32_t, std::uint64_t>;
+
+// Text that generations share counts as stored in all of them once it is stored from one.
+Positions positions_at(const Track& track, const OriginCursor& cursor);
+// Of a gone generation: the bytes that are neither stored nor in another generation.
+std::uint64_t missing_bytes(const Track& track, const Generation& generation, std::uint64_t position);
+
+// The number of the generation that the cursor is in; 0 if there is none.
+std::uint32_t generation_at(const Track& track, const OriginCursor& cursor);
+// The epoch of a run of the generation that follows the cursor. Adds the run, unless it is the last one.
+Epoch begin_run(Track& track, std::uint32_t generation, const OriginCursor& cursor);
+
+}  // namespace sedge::cli::ship
