@@ -18,6 +18,7 @@ SIMULATORS = {
     "invitations": "sedge-invitations-sim --seeds 10000",
     "mqtt": "sedge-mqtt-sim --seeds 10000",
     "kafka": "sedge-kafka-sim --seeds 10000",
+    "ship": "sedge-ship-sim --seeds 10000",
 }
 SOAKS = (
     "killed stopped cut muted restarted upgraded secured refilled grown scaled distant churned compacted semantics "

@@ -224,5 +224,17 @@ set_tests_properties(sim.kafka sim.kafka_determinism sim.kafka_planted_bugs PROP
 sedge_test(NAME sim.kafka_small COMMAND sedge-kafka-sim --seeds 8)
 set_tests_properties(sim.kafka_small PROPERTIES TIMEOUT 900 LABELS "sim-small")
 
+# `sedge ship` on a simulated directory.
+file(GLOB ship_sources CONFIGURE_DEPENDS ship/*.cc)
+add_executable(sedge-ship-sim ${ship_sources})
+target_compile_options(sedge-ship-sim PRIVATE ${SEDGE_SIMULATED_OPTIONS})
+target_link_libraries(sedge-ship-sim PRIVATE sedge_cli_parts PkgConfig::zlib Threads::Threads)
+sedge_test(NAME sim.ship COMMAND sedge-ship-sim --seeds 1000 --marks)
+sedge_test(NAME sim.ship_determinism COMMAND sedge-ship-sim --repeat --seeds 20)
+sedge_test(NAME sim.ship_planted_bugs COMMAND sedge-ship-sim --prove --seeds 300)
+set_tests_properties(sim.ship sim.ship_determinism sim.ship_planted_bugs PROPERTIES TIMEOUT 600 LABELS "sim")
+sedge_test(NAME sim.ship_small COMMAND sedge-ship-sim --seeds 60)
+set_tests_properties(sim.ship_small PROPERTIES TIMEOUT 900 LABELS "sim-small")
+
 # These run in scripts/test --long.
 set_property(TEST sim.mesh sim.mesh_long sim.mesh_planted_bugs sim.fault_08_damage_last sim.settings_long sim.far_long APPEND PROPERTY LABELS long)
