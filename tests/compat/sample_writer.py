@@ -15,6 +15,7 @@ import fleet
 import gateways
 import histories
 import interface
+import kafka_members
 import quiet_settings
 import retained
 import sites_and_devices
@@ -274,6 +275,7 @@ def main(folder):
         writers[stored_entries.SAMPLE_NAME] = lambda path: write_node_sample(path, stored_entries.write)
         writers[quiet_settings.SAMPLE_NAME] = lambda path: write_node_sample(path, quiet_settings.write)
         writers[sites_and_devices.SAMPLE_NAME] = lambda path: write_node_sample(path, sites_and_devices.write)
+        writers[kafka_members.SAMPLE_NAME] = lambda path: write_node_sample(path, kafka_members.write)
     for name, write in writers.items():
         existed = (folder / name).exists()
         if not existed:
