@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
+#include <new>
 
 #include "client/bench/bench.h"
 #include "client/cli/backup/commands.h"
@@ -160,4 +161,11 @@ int run(int argc, char** argv) {
 }  // namespace
 }  // namespace sedge::cli
 
-int main(int argc, char** argv) { return sedge::cli::run(argc, argv); }
+int main(int argc, char** argv) {
+    try {
+        return sedge::cli::run(argc, argv);
+    } catch (const std::bad_alloc&) {
+        std::fputs("sedge: out of memory; the command may be partly done. Give it less input at a time\n", stderr);
+        return sedge::cli::kLeftUndone;
+    }
+}
