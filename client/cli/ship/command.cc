@@ -29,7 +29,7 @@ constexpr const char* kShipNotes =
     "Follows each file through rotation and truncation, waits out any outage, and goes on after a restart where the "
     "topic ends. Name only the current file: rotated ones such as app.log.1 and app.log.2.gz are found beside it. "
     "For files that are named by date, give a pattern in quotes, such as 'app-*.log'. "
-    "Lines that may be lost or stored twice are reported, and make the exit code 5.";
+    "A reported loss or doubt makes the exit code 5.";
 
 std::string full_path(const std::string& path) {
     std::error_code error;
@@ -85,13 +85,19 @@ std::set<std::string> as_known(const State& state, const std::set<std::string>& 
 // The files of a pattern share one key and one order. A pattern that the state knows goes on, whatever has joined it.
 std::string check_new_pattern(const State& state, const std::string& pattern) {
     if (!is_pattern(pattern) || std::ranges::count(state.tracks, pattern, &Track::path) != 0) return {};
+    std::string plain = pattern;
+    std::erase(plain, '*');
+    if (std::error_code error; std::filesystem::is_regular_file(plain, error))
+        return "'" + pattern + "' is a pattern; name only " + plain + ", whose rotated files are found beside it";
     Disk disk;
     Folders folders(disk);
     const auto listing = list_files(folders, pattern, true, {});
     if (!listing.ok()) return {};
-    if (listing->files.empty()) complain("note: no file matches " + pattern + " yet");
-    for (const ListedFile& each : listing->files) {
-        if (const std::string& first = listing->files.front().match; !are_of_one_series(first, each.match)) {
+    std::vector<ListedFile> files = listing->files;
+    std::erase_if(files, [](const ListedFile& each) { return each.facts.inode == 0; });
+    if (files.empty()) complain("note: no file matches " + pattern + " yet");
+    for (const ListedFile& each : files) {
+        if (const std::string& first = files.front().match; !are_of_one_series(first, each.match)) {
             return "'" + pattern + "' is a pattern for the dated files of one log, but matches " + first + " and " +
                    each.match + "; name each log, or leave out the quotes so that the shell does";
         }

@@ -65,6 +65,11 @@ class DiskFile final : public OpenFile {
         return ::fdatasync(fd_.get()) == 0 || errno == EINVAL || errno == EROFS ? Status{} : file_error("sync", path_);
     }
 
+    bool has_name() override {
+        struct stat facts = {};
+        return ::fstat(fd_.get(), &facts) == 0 && facts.st_nlink > 0;
+    }
+
     // The kernel refuses a read lease while the file is open for writing. It lets only the owner and root ask, and a
     // network file system refuses for other reasons too.
     std::optional<bool> has_writer() override {

@@ -13,7 +13,15 @@ constexpr std::uint64_t kNoteAgainMs = 3'600'000;
 std::string words_of(const Note& note) {
     const std::string file = "note: " + note.file, bytes = std::to_string(note.bytes);
     switch (note.kind) {
-        case Note::Kind::trimmed: return file + " has lost its first lines; the remaining ones are not shipped again";
+        case Note::Kind::trimmed:
+            return file + " begins with " + bytes +
+                   " bytes from within the previous file, as if that had lost its first lines; they are not shipped "
+                   "again";
+        case Note::Kind::replaced: return file + " was replaced by other text, which is shipped from its start";
+        case Note::Kind::out_of_sight:
+            return file +
+                   " was rotated to a place where no files are looked for, so two rotations between two looks lose a "
+                   "file; keep rotated files beside it, as NAME.1 or NAME-DATE";
         case Note::Kind::older_copy:
             return file + " begins with " + bytes +
                    " bytes of an earlier file, as an older copy does; they are not shipped again";
@@ -63,7 +71,7 @@ void Messages::report(const std::string& path, const Loss& loss) {
     const std::string amount = (loss.may_be_more ? "at least " : "") + std::to_string(loss.bytes) + " bytes of lines";
     const std::string advice =
         loss.foreign_archive.empty()
-            ? "keep more rotated files beside it, as NAME.1 or NAME-DATE"
+            ? "keep more rotated files readable beside it, as NAME.1 or NAME-DATE"
             : "only gzip is read, so look for them in files such as " + loss.foreign_archive + ", and rotate with gzip";
     complain(path + " was truncated, removed, damaged or rotated out of sight: " +
              (loss.bytes == 0 ? "lines may have" : amount) + " left the disk before they were shipped, and are lost; " +

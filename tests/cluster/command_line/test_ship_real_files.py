@@ -4,12 +4,13 @@ import gzip
 import json
 import mmap
 import os
+import shutil
 import subprocess
 
 import pytest
 
 from harness import wait_until
-from shipping import Ship
+from shipping import Log, Ship
 
 
 @pytest.fixture
@@ -169,3 +170,33 @@ def test_files_that_are_named_by_date_on_a_box_that_boots_in_1970(ship, tmp_path
         write(year, month, line)
     ship.once()
     assert records(ship) == expected
+
+
+def test_runs_of_a_job_that_differ_only_in_the_middle(ship):
+    reports = [lines(0, 10) + b"result %d\n" % run + lines(10, 20) for run in range(3)]
+    for report in reports:
+        ship.log.write(report)
+        ship.once()
+        ship.log.rotate(copy=True)
+    assert ship.stored() == b"".join(reports)
+
+
+def test_a_pattern_that_also_matches_rotated_files_and_a_copy(ship, tmp_path):
+    log, ship.log = ship.log, Log(tmp_path / "app*")
+    for turn in range(3):
+        log.write(lines(turn * 20, turn * 20 + 20))
+        ship.once()
+        shutil.copy(log.path, tmp_path / "app-copy.log")
+        ship.once()
+        log.rotate(compress=True)
+    ship.once()
+    assert ship.stored() == lines(0, 60)
+
+
+def test_a_trimmed_log_of_equal_lines_is_reported(ship):
+    ship.log.write(b"ping failed\n" * 50)
+    ship.start()
+    ship.expect(b"ping failed\n" * 50)
+    ship.log.rotated("new").write_bytes(b"ping failed\n" * 50)
+    ship.log.rotated("new").rename(ship.log.path)
+    wait_until(lambda: ship.sedge.advice("copy_gap"), "health shows the doubt")

@@ -1,5 +1,7 @@
 #include "tests/sim/ship/log_disk.h"
 
+#include <algorithm>
+
 #include "client/cli/ship/files/names.h"
 #include "schema/util/to_size.h"
 
@@ -31,6 +33,9 @@ class LogDisk::Handle final : public cli::ship::OpenFile {
     Status sync() override {
         if (!disk_.traits_.ignores_syncs) file_->synced_end = file_->text_end();
         return {};
+    }
+    bool has_name() override {
+        return std::ranges::any_of(disk_.files_, [this](const auto& each) { return each.second == file_; });
     }
     std::optional<bool> has_writer() override {
         return disk_.traits_.tells_of_writers ? std::optional(file_->has_writer) : std::nullopt;

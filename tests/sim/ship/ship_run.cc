@@ -110,7 +110,7 @@ class ShipRun final : private Reporter {
         if (habits_.is_attended && !mishap.loses_nothing) return;
         keeper_.finish_line();
         if (habits_.is_attended) {
-            keeper_.write(1);
+            keeper_.write(2);
             keeper_.finish_line();
             catch_up();
             if (random_.one_in(2)) stop(true);
@@ -202,8 +202,9 @@ class ShipRun final : private Reporter {
     }
 
     void note(const Note& note) override {
-        constexpr auto kNames = std::to_array({"trims", "older copies", "equal lines", "copies", "truncations",
-                                               "bad files", "zeros", "uncertain orders"});
+        constexpr auto kNames =
+            std::to_array({"trims", "older copies", "equal lines", "copies", "replacements", "hidden files",
+                           "truncations", "bad files", "zeros", "uncertain orders"});
         mark(std::string("notes of ") + kNames.at(static_cast<std::size_t>(note.kind)));
         ledger_.note(note);
     }

@@ -41,7 +41,13 @@ std::vector<Holder> holders_of(const Survey& survey, const Candidate& candidate)
             rank(each) > rank(candidate) && file.is_start_of(*each.file))
             holders.push_back({each.file.get(), nullptr, each.is_live(), each.listed.match});
     }
-    std::erase_if(holders, [&](const Holder& each) { return each.match != candidate.listed.match; });
+    // The files of two days may have the same text.
+    std::erase_if(holders, [&](const Holder& each) {
+        const bool is_its_archive =
+            each.is_unlisted() && candidate.is_rotated() && each.file->facts().modified_ns == file.facts().modified_ns;
+        return each.match != candidate.listed.match && are_of_one_series(each.match, candidate.listed.match) &&
+               !is_its_archive;
+    });
     std::ranges::reverse(holders);
     return holders;
 }
@@ -66,10 +72,14 @@ const LogFile* find_original(Survey& survey, const Candidate& candidate) {
         return survey.open.contains(known) ? survey.open.at(known).get() : nullptr;
     const std::vector<Holder> holders = holders_of(survey, candidate);
     if (holders.empty()) return nullptr;
-    if (const auto deleted = std::ranges::find_if(holders, &Holder::is_unlisted); deleted != holders.end())
-        return deleted->file;
+    for (const Holder& each : holders)
+        if (each.is_unlisted() && (holders.size() == 1 || each.file->size() == file.size())) return each.file;
     const Holder& holder = holders.front();
-    if (survey.is_unrotated || survey.track.is_pattern || !survey.track.has_looked) return holder.file;
+    const bool is_backup = holder.is_live && holder.generation != nullptr && is_backup_suffix(candidate.listed.suffix);
+    if (is_backup || survey.is_unrotated || survey.track.is_pattern || !survey.track.has_looked) {
+        if (!file.has_writer().value_or(false)) survey.notes.push_back({Note::Kind::copy, file.path()});
+        return holder.file;
+    }
     // A copy that is being made, or one of a file that was empty a moment ago.
     if (holder.is_live && (file.has_writer().value_or(false) ||
                            (!survey.was_away && holder.file->facts().inode == survey.track.empty_inode)))

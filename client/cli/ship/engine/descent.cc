@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "client/cli/ship/engine/copies.h"
+#include "client/cli/ship/engine/positions.h"
+#include "client/cli/ship/files/names.h"
 
 namespace sedge::cli::ship {
 namespace {
@@ -27,16 +29,22 @@ class DescentSearch {
         : survey_(survey), candidate_(candidate), file_(*candidate.file) {}
 
     Descent run() {
-        if (const std::uint32_t known = candidate_.is_live() ? 0 : known_original(survey_.track, file_); known != 0)
+        if (const std::uint32_t known = is_successor() ? 0 : known_original(survey_.track, file_); known != 0)
             return of_partial_copy(*survey_.track.find(known), true);
         const std::string head = file_.head();
         const std::string first_line = head.substr(0, head.find(survey_.delimiter));
         for (const Generation& each : survey_.track.generations)
-            if (each.match == candidate_.listed.match) compare_with(each, first_line);
+            if (each.match == candidate_.listed.match)
+                compare_with(each, first_line);
+            else if (each.head == head)
+                has_known_lines_ = true;
         std::ranges::stable_sort(relatives_, {}, [](const Relative& each) { return each.overlap.to; });
         Descent descent;
         for (auto each = relatives_.rbegin(); each != relatives_.rend() && descent.inherited.parent == 0; ++each)
             descent = judge(*each);
+        if (descent.inherited.parent == 0 && is_successor() && survey_.vanished.contains(survey_.track.current) &&
+            !survey_.track.is_pattern)
+            descent.note = {Note::Kind::replaced, file_.path()};
         if (descent.inherited.parent == 0 && is_edited_) descent.may_repeat = true;
         if (descent.inherited.parent == 0 && has_known_lines_) descent.note = {Note::Kind::same_lines, file_.path()};
         if (!relatives_.empty() && relatives_.back().overlap.to > descent.inherited.to &&
@@ -46,6 +54,13 @@ class DescentSearch {
     }
 
   private:
+    // The log may go on in it, so it is no mere copy.
+    bool is_successor() const {
+        const Generation* current = survey_.track.find(survey_.track.current);
+        return candidate_.is_live() &&
+               (current == nullptr || are_of_one_series(current->match, candidate_.listed.match));
+    }
+
     void compare_with(const Generation& generation, const std::string& first_line) {
         const bool is_current = generation.number == survey_.track.current;
         const bool has_copy = std::ranges::count(survey_.track.copies, generation.number, &KnownCopy::generation) != 0;
@@ -85,10 +100,18 @@ class DescentSearch {
             }
         }
         if (!is_proof(relative)) return {};
-        return {{parent.number, overlap.shift, overlap.from, overlap.to},
+        // The text has gone on in another heir, with which this file may share more.
+        const bool has_sibling = relative.reaches_end() && overlap.to < file_.size() && !relative.is_replaced &&
+                                 has_heir_of_its_end(survey_.track, parent);
+        const std::uint64_t to =
+            has_sibling && !parent.sketch.lines.empty()
+                ? std::max(overlap.shift + overlap.from, parent.sketch.lines.back().end) - overlap.shift
+                : overlap.to;
+        return {{parent.number, overlap.shift, overlap.from, to},
                 overlap.is_telling() && relative.is_replaced,
                 relative.reaches_end() && !candidate_.is_damaged(),
-                !overlap.is_exact || is_edited_,
+                !overlap.is_exact || is_edited_ || has_sibling,
+                !relative.is_trimmed() && overlap.diverges,
                 Note{relative.is_trimmed() ? Note::Kind::trimmed : Note::Kind::older_copy, file_.path(), overlap.to}};
     }
 
@@ -102,7 +125,12 @@ class DescentSearch {
         const bool may_have_returned = survey_.vanished.contains(survey_.track.current) || survey_.is_unrotated ||
                                        survey_.track.is_pattern || (current != nullptr && current->is_gone()) ||
                                        relative.is_replaced;
-        return may_have_returned && overlap.is_telling() && !is_usual_start();
+        // So has a third file that goes on differently in the same place.
+        const bool is_third =
+            overlap.diverges && std::ranges::any_of(relatives_, [&](const Relative& each) {
+                return each.generation->inherited.to == overlap.to && each.generation->seen.offset() > overlap.to;
+            });
+        return may_have_returned && overlap.is_telling() && !is_usual_start() && !is_third;
     }
 
     // The writer has gone on between the copy and the truncation of the original, or an archive has lost its end.

@@ -11,6 +11,7 @@ struct Descent {
     bool is_identified = false;  // it is what is left of its parent, and of no unseen file
     bool explains_end = false;   // the parent has had no lines that nobody has seen
     bool may_repeat = false;     // lines behind the inherited ones may be old too
+    bool may_skip = false;       // the inherited lines may be a banner, and so be new
     std::optional<Note> note{};
 };
 

@@ -23,6 +23,8 @@ struct Note {
         older_copy,       // the same
         same_lines,       // some lines equal another file's, and are taken for new
         copy,             // it is not shipped
+        replaced,         // by other text
+        out_of_sight,     // it was rotated to a name that is not listed
         copy_truncate,    // it was copied and then truncated
         bad_file,         // it cannot be read, because of `cause`
         zeros,            // at the offset `bytes`

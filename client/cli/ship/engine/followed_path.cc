@@ -123,11 +123,12 @@ bool FollowedPath::is_finished(const Generation& generation) const {
            !watch_.file_of(generation.number)->has_writer().value_or(generation.may_grow);
 }
 
-bool FollowedPath::has_heir_of_its_end(const Generation& generation) const {
-    return std::ranges::any_of(track_.generations, [&](const Generation& each) {
-        return each.inherited.parent == generation.number &&
-               each.inherited.shift + each.inherited.to == generation.seen.offset();
-    });
+// Until the next rotation, where a writer cannot be ruled out.
+bool FollowedPath::may_get_late_lines(const Generation& generation) const {
+    LogFile& file = *watch_.file_of(generation.number);
+    const bool is_last_rotated = &track_.generations.back() - &generation <= 1;
+    return is_last_rotated &&
+           (file.has_name() || (!file.has_writer().has_value() && generation.seen.offset() <= kMaxHeldBytes));
 }
 
 Result<FollowedPath::Next> FollowedPath::read(const OriginCursor& cursor, const ReadLimits& limits) {
@@ -174,7 +175,7 @@ Result<FollowedPath::Next> FollowedPath::read_from(Generation& generation, std::
     const Generation* parent = track_.find(generation.inherited.parent);
     const bool is_partial_copy = parent != nullptr && generation.inherited.to == generation.seen.offset() &&
                                  generation.inherited.shift + generation.inherited.to < parent->seen.offset();
-    if (generation.is_cut || is_partial_copy || has_heir_of_its_end(generation)) return Next{.is_all = true};
+    if (generation.is_cut || is_partial_copy || has_heir_of_its_end(track_, generation)) return Next{.is_all = true};
     if (is_finished(generation)) {
         const bool has_grown = file->may_have_changed() || file->size() != generation.seen.offset();
         return has_grown ? Next{.is_delayed = true} : Next{std::move(lines)};
@@ -191,7 +192,7 @@ Loss FollowedPath::settle(const OriginCursor& cursor) {
     for (Generation& each : track_.generations) {
         const std::uint64_t position = positions.at(each.number);
         if (each.place == Generation::Place::unlisted && watch_.file_of(each.number) != nullptr && !each.may_grow &&
-            position >= each.seen.offset() && is_finished(each))
+            position >= each.seen.offset() && is_finished(each) && !may_get_late_lines(each))
             watch_.close(each.number);
         if (std::exchange(each.is_end_unknown, false)) loss.may_be_more = true;
         if (!each.is_gone()) continue;

@@ -41,7 +41,7 @@ class FollowedPath {
     void confirm_heirs(Generation& generation, Mark stored);
     Result<Next> read_from(Generation& generation, std::uint64_t position, const ReadLimits& limits);
     bool is_finished(const Generation& generation) const;
-    bool has_heir_of_its_end(const Generation& generation) const;
+    bool may_get_late_lines(const Generation& generation) const;
     void forget_gone(std::size_t kept, const Positions& positions);
 
     Track& track_;

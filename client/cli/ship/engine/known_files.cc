@@ -11,6 +11,14 @@ namespace {
 
 using Where = Generation::Place;
 
+constexpr std::uint64_t kSmallFileBytes = 64U << 10;
+
+bool is_repetitive(const Sketch& sketch) {
+    std::set<std::uint64_t> different;
+    for (const LinePrint& each : sketch.lines) different.insert(each.identity());
+    return different.size() * 2 <= sketch.lines.size();
+}
+
 class KnownFiles {
   public:
     explicit KnownFiles(Survey& survey)
@@ -53,9 +61,20 @@ class KnownFiles {
             !candidate.is_live() && !track_.copies.empty() && candidate.file->size() > generation.seen.offset();
         const std::uint32_t original = may_be_copy ? known_original(track_, *candidate.file) : 0;
         if (original != 0 && original != generation.number) return false;
-        const bool holds_it = (!candidate.is_damaged() || generation.is_cut) && is_intact(generation, *candidate.file);
+        const bool holds_it = (!candidate.is_damaged() || generation.is_cut) &&
+                              is_intact(generation, *candidate.file) && has_its_middle(generation, candidate);
         candidate.file->rest();
         return holds_it;
+    }
+
+    // Two runs of a job may differ in one line. A large file that grows in its place is spared the reads.
+    bool has_its_middle(const Generation& generation, const Candidate& candidate) const {
+        LogFile& file = *candidate.file;
+        const bool is_pinned = was_open_.contains(generation.number) && file.facts().inode == generation.inode;
+        const bool has_grown = file.size() > generation.seen.offset() && generation.seen.offset() > kSmallFileBytes;
+        if (is_pinned && (has_grown || file.facts().modified_ns == generation.modified_ns)) return true;
+        if (!candidate.is_live() && known_original(track_, file) == generation.number) return true;
+        return !align(file, {generation.sketch, generation.seen.offset()}, survey_.delimiter, 0, 0).diverges;
     }
 
     // The number of an inode that nobody has kept open may have passed to another file.
@@ -91,7 +110,7 @@ class KnownFiles {
             for (Candidate* each : unclaimed_) {
                 if (each->is_live() && may_be_live(generation, *each) && fits(generation, *each) &&
                     (rotated == nullptr || generation.place == Where::live))
-                    return claim(generation, *each);
+                    return claim_replacement(generation, *each, is_held);
             }
         }
         if (!is_written && rotated != nullptr) return claim_copy(generation, *rotated);
@@ -99,6 +118,7 @@ class KnownFiles {
         if (rotated == nullptr && (generation.place != Where::unlisted || !is_held))
             survey_.vanished.insert(generation.number);
         if (!is_held) return give_up(generation);
+        if (generation.place == Where::live && generation.may_grow && held->second->has_name()) note_out_of_sight();
         generation.place = Where::unlisted;
         survey_.open.insert(*held);
     }
@@ -109,7 +129,9 @@ class KnownFiles {
         std::vector<ListedFile> listed;
         Candidate* snapshot = nullptr;
         for (Candidate* each : unclaimed_) {
-            if (!each->is_rotated() || each->listed.match != generation.match || !fits(generation, *each)) continue;
+            const bool is_renamed = each->listed.match != generation.match;
+            if (!(each->is_rotated() || is_renamed) || !fits(generation, *each)) continue;
+            if (is_renamed && !may_be_renamed(generation, *each)) continue;
             if (generation.place == Where::rotated && each->listed.suffix == ".old" && !each->file->is_packed() &&
                 each->listed.facts.modified_ns != generation.modified_ns)
                 continue;  // a snapshot, which becomes its heir
@@ -127,6 +149,13 @@ class KnownFiles {
         if (!order.is_certain && generation.may_grow)
             survey_.notes.push_back({Note::Kind::uncertain_order, track_.path});
         return found[order.oldest_first.front()];
+    }
+
+    // To another name of its pattern, and into another inode. The next day's file may have the same text too.
+    bool may_be_renamed(const Generation& generation, const Candidate& candidate) const {
+        if (same_file(generation) != nullptr || (candidate.is_live() && !is_overwritten(generation))) return false;
+        return candidate.listed.facts.modified_ns == generation.modified_ns ||
+               (generation.sketch.lines.size() > 1 && !is_commonplace(generation));
     }
 
     bool is_snapshot(const Generation& generation, const Candidate& candidate) const {
@@ -154,14 +183,20 @@ class KnownFiles {
         return holds_it;
     }
 
-    // A finished file keeps its length, and stays behind the files that came after it.
+    // A finished file keeps its length. Only compression may give it another time, and then not another place in the
+    // order.
     bool is_in_sequence(const Generation& generation, const Candidate& candidate) const {
-        return candidate.file->size() == generation.seen.offset() &&
-               (candidate.listed.facts.modified_ns == generation.modified_ns ||
-                std::ranges::none_of(survey_.candidates, [&](const Candidate& each) {
-                    return each.generation > generation.number && each.is_rotated() &&
-                           order_files({each.listed, candidate.listed}, nullptr).oldest_first.front() == 0;
-                }));
+        if (candidate.file->size() != generation.seen.offset()) return false;
+        if (candidate.listed.facts.modified_ns == generation.modified_ns) return true;
+        const auto is_newer = [&](const Candidate& each) {
+            return each.generation > generation.number && each.is_rotated();
+        };
+        const auto is_passed = [&](const Candidate& each) {
+            return is_newer(each) && order_files({each.listed, candidate.listed}, nullptr).oldest_first.front() == 0;
+        };
+        return generation.packed_bytes == 0 && candidate.file->is_packed() &&
+               std::ranges::none_of(survey_.candidates, is_passed) &&
+               (!survey_.was_away || std::ranges::any_of(survey_.candidates, is_newer));
     }
 
     // Its directory was away, and the file system numbers its inodes anew.
@@ -175,13 +210,23 @@ class KnownFiles {
         }
     }
 
+    // An editor has saved the file, or a new log has repeated all of the old one.
+    void claim_replacement(Generation& generation, Candidate& live, bool is_held) {
+        if (is_held || live.listed.facts.created_ns != generation.created_ns) {
+            survey_.notes.push_back({Note::Kind::older_copy, live.listed.path, generation.seen.offset()});
+            if (is_repetitive(generation.sketch)) track_.may_have_gap = true;
+        }
+        claim(generation, live);
+    }
+
     // The real file may have been rotated away, and this be a later one that begins alike.
     void claim_copy(Generation& generation, Candidate& copy) {
         const auto is_older = [&](const Candidate& each) {
             return each.generation != 0 && each.generation < generation.number && each.listed.suffix != ".old";
         };
-        const bool is_doubtful =
-            survey_.was_away && generation.may_grow && std::ranges::none_of(survey_.candidates, is_older);
+        const bool is_doubtful = survey_.was_away && generation.may_grow &&
+                                 copy.listed.facts.modified_ns != generation.modified_ns &&
+                                 std::ranges::none_of(survey_.candidates, is_older);
         const bool may_be_later = is_doubtful && !is_snapshot(generation, copy) && begins_other_texts(generation, copy);
         claim(generation, copy);
         if (may_be_later) generation.is_end_unknown = true;
@@ -202,8 +247,8 @@ class KnownFiles {
 
     void claim(Generation& generation, Candidate& candidate) {
         if (generation.place == Where::live) {
-            // The files of further rotations have such names too, and are not listed.
-            if (survey_.was_away && candidate.listed.name == ListedFile::Name::other) track_.may_have_gap = true;
+            if (candidate.listed.name == ListedFile::Name::other && candidate.listed.path != track_.path + ".bak")
+                note_out_of_sight();
             // One line may be the heading of every file.
             const bool is_same =
                 generation.sketch.lines.size() > 1 || !survey_.was_away ||
@@ -215,9 +260,15 @@ class KnownFiles {
         }
         if (generation.is_gone()) generation.is_end_unknown = false;
         generation.place = candidate.is_live() ? Where::live : Where::rotated;
-        if (candidate.is_live()) generation.match = candidate.listed.match;
+        if (candidate.is_live() || candidate.is_rotated()) generation.match = candidate.listed.match;
         candidate.generation = generation.number;
         survey_.open[generation.number] = candidate.file;
+    }
+
+    // The files of further rotations go to such places too.
+    void note_out_of_sight() {
+        survey_.notes.push_back({Note::Kind::out_of_sight, track_.path});
+        if (survey_.was_away) track_.may_have_gap = true;
     }
 
     bool is_overwritten(const Generation& generation) const {

@@ -22,7 +22,7 @@ class NewFiles {
                 add_bad_file(each);
             } else if (each.file->size() == 0) {
                 continue;
-            } else if (const LogFile* original = each.is_live() ? nullptr : find_original(survey_, each)) {
+            } else if (const LogFile* original = may_be_copy(each) ? find_original(survey_, each) : nullptr) {
                 copies_.emplace_back(each.file.get(), original);
             } else {
                 fresh.push_back(&each);
@@ -35,6 +35,13 @@ class NewFiles {
     }
 
   private:
+    // A pattern for app-DATE.log may match app-DATE-copy.log.
+    bool may_be_copy(const Candidate& candidate) const {
+        const Generation* current = track_.find(track_.current);
+        return candidate.is_rotated() ||
+               (current != nullptr && !are_of_one_series(current->match, candidate.listed.match));
+    }
+
     // Without the text, only the facts tell. Some file systems number their inodes anew at each mount.
     bool is_same_file(const FileFacts& known, const Candidate& candidate) const {
         const FileFacts& facts = candidate.listed.facts;
@@ -125,6 +132,7 @@ class NewFiles {
 
         if (candidate.is_damaged()) note_damage(candidate, descent.is_identified);
         if (descent.note) survey_.notes.push_back(*descent.note);
+        if (descent.may_skip) track_.may_have_gap = true;
         if (descent.may_repeat) track_.may_repeat = true;
         if (descent.explains_end) track_.find(descent.inherited.parent)->is_end_unknown = false;
 

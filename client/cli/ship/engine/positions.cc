@@ -75,6 +75,13 @@ std::uint64_t missing_bytes(const Track& track, const Generation& generation, st
     return missing;
 }
 
+bool has_heir_of_its_end(const Track& track, const Generation& generation) {
+    return std::ranges::any_of(track.generations, [&](const Generation& each) {
+        return each.inherited.parent == generation.number &&
+               each.inherited.shift + each.inherited.to == generation.seen.offset();
+    });
+}
+
 std::uint32_t generation_at(const Track& track, const OriginCursor& cursor) {
     const auto run = std::ranges::find(track.runs, cursor.last_epoch.value, &Run::epoch);
     return run == track.runs.end() ? 0 : run->generation;

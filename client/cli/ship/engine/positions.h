@@ -14,6 +14,7 @@ using Positions = std::map<std::uint32_t, std::uint64_t>;
 Positions positions_at(const Track& track, const OriginCursor& cursor);
 // Of a gone generation: the bytes that are neither stored nor in another generation.
 std::uint64_t missing_bytes(const Track& track, const Generation& generation, std::uint64_t position);
+bool has_heir_of_its_end(const Track& track, const Generation& generation);
 
 // The number of the generation that the cursor is in; 0 if there is none.
 std::uint32_t generation_at(const Track& track, const OriginCursor& cursor);

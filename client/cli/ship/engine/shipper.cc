@@ -64,6 +64,7 @@ Result<Shipper::Progress> Shipper::send_next(std::uint64_t now_ms) {
     const auto next = files_.read(cursor_, around_.receiver.limits_for(track_));
     if (!next.ok()) return file_failure_ = next.status();
     if (!next->lines.values.empty()) {
+        if (add_run_for(next->lines)) return Progress::moved;
         if (Status status = send(next->lines, now_ms); !status.ok()) return status;
         return Progress::moved;
     }
@@ -98,6 +99,15 @@ Status Shipper::read_cursor() {
     return {};
 }
 
+// The batch waits for the next step, so that one save covers the new runs of all paths.
+bool Shipper::add_run_for(const Lines& lines) {
+    if (!lines.values.empty() && lines.generation == generation_at(track_, cursor_)) return false;
+    const Epoch last{track_.runs.empty() ? 0 : track_.runs.back().epoch};
+    if (begin_run(track_, lines.generation, cursor_) == last) return false;
+    around_.store.on_change();
+    return true;
+}
+
 Status Shipper::send(const Lines& lines, std::uint64_t now_ms) {
     const auto repeated = repeated_.find(lines.generation);
     const Offset repeated_to = repeated == repeated_.end() ? Offset{} : repeated->second;
@@ -120,8 +130,9 @@ Status Shipper::move_cursor(const Lines& lines, Offset repeated_to) {
     OriginCursor to{Offset{lines.end.value}, cursor_.last_epoch, std::max(cursor_.missed, track_.lost_bytes)};
     Status status;
     if (lines.values.empty() || lines.generation != generation_at(track_, cursor_)) {
-        to.last_epoch = begin_run(track_, lines.generation, cursor_);
-        status = around_.store.save();
+        add_run_for(lines);
+        to.last_epoch = Epoch{track_.runs.back().epoch};
+        status = around_.store.save_if_due();
     }
     assert(!cursor_.covers(to));
     if (status.ok()) status = around_.receiver.append(track_, lines, cursor_, to, repeated_to);

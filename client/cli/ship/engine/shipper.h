@@ -55,6 +55,7 @@ class Shipper {
   private:
     Status read_cursor();
     Result<Progress> send_next(std::uint64_t now_ms);
+    bool add_run_for(const Lines& lines);
     Status send(const Lines& lines, std::uint64_t now_ms);
     Status move_cursor(const Lines& lines, Offset repeated_to);
     Status tell_health();

@@ -33,8 +33,4 @@ void StateStore::on_stored(const Track& track, std::uint64_t bytes, std::uint64_
         is_due_ = true;
 }
 
-void StateStore::save_if_due() {
-    if (is_due_) (void)save();
-}
-
 }  // namespace sedge::cli::ship

@@ -24,8 +24,8 @@ class StateStore {
     void on_change() { is_due_ = true; }
     // `bytes` of the track were stored, which reach to `end` in their file.
     void on_stored(const Track& track, std::uint64_t bytes, std::uint64_t end, std::uint64_t now_ms);
-    // Once for all paths. A failure only delays the save.
-    void save_if_due();
+    // Once for all paths. After a failure it is still due.
+    Status save_if_due() { return is_due_ ? save() : Status{}; }
 
   private:
     State state_;

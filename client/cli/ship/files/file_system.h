@@ -37,6 +37,8 @@ class OpenFile {
     // Only zeros follow this offset. It may lie beyond the file's end.
     virtual std::uint64_t allocated_end() = 0;
     virtual Status sync() = 0;
+    // False if it is deleted.
+    virtual bool has_name() = 0;
     // Whether a process has the file open for writing; absent if the system does not say.
     virtual std::optional<bool> has_writer() = 0;
 };

@@ -38,6 +38,12 @@ class Lister {
   private:
     const std::vector<FolderEntry>& entries_of(const std::string& folder) {
         const auto entries = folders_.list(folder);
+        if (!entries.ok() && !listing_.folders.empty() && is_pattern_) {
+            // One of several folders, such as lost+found. It counts as a file that cannot be opened.
+            static const std::vector<FolderEntry> kNone;
+            listing_.files.push_back({folder, ListedFile::Name::rotated, folder});
+            return kNone;
+        }
         if (!entries.ok()) failure_ = entries.status();
         return *(listing_.folders[folder] = entries.ok() ? *entries : std::make_shared<std::vector<FolderEntry>>());
     }

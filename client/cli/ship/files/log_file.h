@@ -43,6 +43,7 @@ class LogFile {
     bool is_start_of(LogFile& other);
 
     void sync();
+    bool has_name() { return file_->has_name(); }
     std::optional<bool> has_writer() { return file_->has_writer(); }
     // Frees the memory for unpacking.
     void rest();
