@@ -9,6 +9,7 @@
 
 #include "client/consume/group_consumer_impl.h"
 #include "client/consume/start_offsets.h"
+#include "client/consume/surviving_commit.h"
 #include "schema/topics/topic_pattern.h"
 
 namespace sedge {
@@ -142,6 +143,7 @@ Records GroupConsumer::Impl::poll(std::uint32_t timeout_ms) {
             continue;
         }
         Records records = consumer_.poll(wait_ms);
+        skip_committed(records);
         if (!owns() && !(records.empty() && records.problems().empty())) {  // the process was stopped meanwhile, and others may have them by now
             read_from(dealt_with_);  // what the last poll() returned was dealt with, and nothing after it
             continue;
@@ -335,6 +337,18 @@ void GroupConsumer::Impl::commit_beginnings() {
     commit_begun_ms_ = Connection::now_ms() + kStartMs;
 }
 
+// A reader goes back to the start of a log in which it knows no epoch. The group's commit may know one.
+void GroupConsumer::Impl::skip_committed(Records& records) {
+    const auto gap = std::ranges::find_if(records.problems_, &ConsumerProblem::has_gone_back);
+    if (gap == records.problems_.end() || !records.empty()) return;
+    const std::optional<ReadPosition> committed = surviving_commit(connection_, group_, *gap);
+    if (!committed) return;
+    gap->to = committed->next;
+    Positions next = positions();
+    next[{gap->topic, gap->partition.value}] = *committed;
+    read_from(next);
+}
+
 // What is damaged may be mended, by a replica that comes back or by a user, and a permission may be granted: it is tried again.
 void GroupConsumer::Impl::look_at_problems(const Records& records) {
     for (const ConsumerProblem& each : records.problems()) {
@@ -374,7 +388,8 @@ void GroupConsumer::Impl::apply_expiry_policy(Records& records) {
 }
 
 void GroupConsumer::Impl::go_back(const Place& place, Offset to) {
-    begun_[place] = {to};
+    const auto read = consumer_.resume_point(place.first, PartitionIndex{place.second});
+    begun_[place] = {to, read && read->value == to.value ? read->last_epoch : Epoch{}};
     // The running transaction may still abort, so nothing that it has read is committed here.
     if (const auto before = before_transaction_.find(place); before != before_transaction_.end())
         begun_[place] = before->second = {std::min(to, before->second.next)};

@@ -4,6 +4,34 @@
 
 namespace sedge {
 
+void ReadEpochs::on_read(ReadPosition position) {
+    constexpr std::size_t kMostEpochs = 64;
+    if (position.last_epoch == Epoch{}) return;
+    if (!ends_.empty() && ends_.back().last_epoch == position.last_epoch) ends_.pop_back();
+    if (ends_.size() == kMostEpochs) ends_.erase(ends_.begin());
+    ends_.push_back(position);
+}
+
+void ReadEpochs::truncate(Offset offset) {
+    const auto last = std::ranges::lower_bound(ends_, offset, {}, &ReadPosition::next);
+    if (last == ends_.end()) return;
+    last->next = offset;
+    ends_.erase(offset == Offset{} ? last : last + 1, ends_.end());
+}
+
+PartingSearch::PartingSearch(const ReadEpochs& read, Offset start) : PartingSearch(ReadPosition{}, start) {
+    earlier_ = read.ends();
+    if (!earlier_.empty()) take_earlier_epoch();
+}
+
+void PartingSearch::take_earlier_epoch() {
+    read_ = earlier_.back();
+    earlier_.pop_back();
+    low_ = asks_ = start_;
+    high_ = read_.next;
+    has_new_ = false;
+}
+
 std::optional<Offset> PartingSearch::on_answer(const FetchAnswer& answer) {
     if (answer.status.code == ErrorCode::offset_out_of_range) {  // the log has changed meanwhile
         start_ = low_ = asks_ = answer.next_offset.value_or(Offset{});
@@ -30,6 +58,10 @@ std::optional<Offset> PartingSearch::on_answer(const FetchAnswer& answer) {
             has_own_ = has_own_ || batch.epoch == read_.last_epoch;
             low_ = batch.end_offset();
         }
+    }
+    if (low_ >= high_ && !has_own_ && !earlier_.empty()) {
+        take_earlier_epoch();
+        return std::nullopt;
     }
     if (low_ >= high_) return has_own_ || has_new_ ? std::max(start_, high_) : start_;
     asks_ = Offset{low_.value + (high_.value - low_.value) / 2};

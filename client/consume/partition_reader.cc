@@ -85,6 +85,7 @@ bool PartitionReader::settle(std::uint64_t now_ms, Open& open, Output& out) {
 
 void PartitionReader::rewind(Offset offset) {
     next_offset_ = offset;
+    read_epochs_.truncate(offset);
     open_.clear();
     search_.reset();
     epoch_.reset();
@@ -104,7 +105,7 @@ bool PartitionReader::is_other_topic(const TopicId& id) {
 void PartitionReader::leave_log(const Status& why, Offset start, Output& out) {
     looks_back_ = false;
     if (follows_new_log_)
-        search_.emplace(ReadPosition{next_offset_, epoch_.value_or(Epoch{})}, start);
+        search_.emplace(read_epochs_, start);
     else
         stop(why, out);
 }
@@ -169,6 +170,7 @@ bool PartitionReader::take_batches(Open& open, Output& out) {
         batch.from = next_offset_;
         next_offset_ = batch.header.end_offset();
         epoch_ = batch.header.epoch;
+        read_epochs_.on_read({next_offset_, batch.header.epoch});
         out.batches.push_back(std::move(batch));
     }
     if (next_offset_ == before) return answer.batches.empty();
@@ -225,6 +227,7 @@ void PartitionReader::skip_to(Offset offset, Status why, Output& out) {
     problem.to = offset;
     out.problems.push_back(std::move(problem));
     next_offset_ = offset;
+    read_epochs_.truncate(offset);
     epoch_.reset();
     looks_back_ = false;
 }

@@ -32,6 +32,7 @@ class PartitionReader {
         : follows_new_log_(follows_new_log), next_offset_(start.next), topic_id_(topic) {
         if (start.last_epoch == Epoch{} || start.next == Offset{}) return;
         epoch_ = start.last_epoch;
+        read_epochs_.on_read(start);
         looks_back_ = true;
     }
 
@@ -86,6 +87,7 @@ class PartitionReader {
     std::optional<LogBounds> bounds_;   // as last reported
     std::optional<Epoch> epoch_;        // of the record before next_offset_, if it was handed over
     bool looks_back_ = false;           // the next fetch begins with that record
+    ReadEpochs read_epochs_;
     std::optional<PartingSearch> search_;  // for where to go on in another log
     std::deque<Open> open_;             // in the order of their offsets
     std::uint64_t last_id_ = 0;

@@ -29,7 +29,7 @@ void WatchedKeys::on_record(KeyRecord record) {
     if (!log.review) return admit(std::move(record));
     const std::string key(as_text(record.key));
     log.review->differing.erase(key);
-    if (record.offset >= log.review->seen_to) return admit(std::move(record));
+    if (record.offset >= log.review->new_from) return admit(std::move(record));
     const auto known = log.entries.find(key);
     if (known != log.entries.end() && known->second.offset == record.offset &&
         known->second.value_hash == entry_of(record).value_hash)
@@ -79,6 +79,8 @@ bool WatchedKeys::on_gap(PartitionIndex partition, Offset from, Offset to, bool 
     if (to <= from) {  // other records have the offsets from `to` on
         if (log.review) want_review(partition, log.review->from);
         want_review(partition, to);
+        // The reader may have gone back too far, so it may meet values again that were overwritten long ago.
+        log.replaced_to = std::max({log.replaced_to, from, log.review ? log.review->new_from : from});
         log.review.reset();
         log.trimmed.reset();
         log.start = {};
@@ -122,7 +124,7 @@ Offset WatchedKeys::begin_review(PartitionIndex partition, Offset position) {
     const Offset from = std::min(std::max(std::min(wanted_reviews_.at(partition), listed_from), log.start), position);
     wanted_reviews_.erase(partition);
     for (auto& [key, entry] : log.entries) entry.is_in_doubt = entry.offset >= from;
-    log.review = Review{from, position};
+    log.review = Review{from, position, std::max(position, std::exchange(log.replaced_to, {}))};
     log.position = from;
     return from;
 }

@@ -64,15 +64,17 @@ class WatchedKeys {
     };
     struct Review {
         Offset from;
-        Offset seen_to;  // the records from here on are new
+        Offset seen_to;   // the records from here on may be new
+        Offset new_from;  // and from here on they are; it is higher only in a log that was replaced
         Offset aim{};
         std::uint32_t aims_reached = 0;
         bool has_horizon_moved = false;
-        std::map<std::string, KeyRecord> differing{};  // last records below `seen_to` that match no entry
+        std::map<std::string, KeyRecord> differing{};  // last records below `new_from` that match no entry
     };
     struct Log {
         std::unordered_map<std::string, Entry> entries;
         Offset position, start, horizon;
+        Offset replaced_to;                // how far a log was read that has been replaced since the last review began
         std::optional<LogBounds> trimmed;  // a new start, which counts once the reader has reached that response's end
         std::optional<Review> review;
     };

@@ -158,10 +158,12 @@ def test_all_keys_go_with_their_topic(node, admin, name, watch, new_partitions):
 def test_an_older_disk_takes_writes_back(new_node, name, watch, tmp_path, later):
     node = new_node(name, options=["--segment-bytes", "16MB"]).start()
     Sedge(node).run("topic", "create", name, "-c", "cleanup=compact", "-c", "compaction_lag=1h")
-    write(node, name, kept="1", changed="1", deleted="1")
+    write(node, name, kept="0", changed="0", gone="0")
+    write(node, name, kept="1", changed="1", deleted="1", gone=None)
     node.stop()
     shutil.copytree(node.data, tmp_path / "copy")
-    watcher = watch(node.start())
+    write(node.start(), name, added="1")  # the watch then knows no epoch of the copy
+    watcher = watch(node)
     write(node, name, changed="2", deleted=None, added="2")
     watcher.wait_for(kept="1", changed="2", added="2")
     with watcher.away():
@@ -170,6 +172,7 @@ def test_an_older_disk_takes_writes_back(new_node, name, watch, tmp_path, later)
         shutil.move(tmp_path / "copy", node.data)
         write(node.start(), name, **dict.fromkeys(later, "3"))
     watcher.wait_for(kept="1", changed="1", deleted="1", **dict.fromkeys(later, "3"))
+    assert [each for each in watcher.changes() if each[0] in ("kept", "gone") or each[1] == "0"] == [("kept", "1")]
 
 
 def test_a_recovery_takes_the_lost_writes_back(new_node, name, watch):

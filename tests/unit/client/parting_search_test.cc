@@ -50,7 +50,7 @@ struct Log {
     }
 };
 
-Offset search(const Log& log, ReadPosition read) {
+Offset search(const Log& log, const auto& read) {
     PartingSearch search(read, Offset{log.start});
     for (int asked = 0; asked < 100; ++asked)
         if (const auto found = search.on_answer(log.fetch(search.asks()))) return *found;
@@ -89,6 +89,25 @@ TEST_CASE("a log parts where its end was cut off", "[parting_search]") {
         if (std::any_of(log.batches.begin(), log.batches.end(), is_telling))
             for (const Log::Batch& each : log.batches)
                 if (each.end <= parting && each.base >= found.value) CHECK(each.is_damaged);
+    }
+}
+
+TEST_CASE("an older copy parts at its end, whatever epochs follow", "[parting_search]") {
+    for (std::uint32_t seed = 0; seed < 2'000; ++seed) {
+        CAPTURE(seed);
+        std::mt19937 random(seed);
+        Log log = old_log(random);
+        ReadEpochs read;
+        for (Log::Batch& each : log.batches) {
+            each.epoch *= 10;
+            read.on_read({Offset{each.end}, Epoch{each.epoch}});
+        }
+        log.cut(1 + random() % (log.batches.size() - 1));
+        const std::uint64_t parting = log.end();
+        append_some(log, log.batches.back().epoch + 1, random);
+        append_some(log, 5'000, random);
+        for (Log::Batch& each : log.batches) each.is_damaged = false;
+        CHECK(search(log, read).value == parting);
     }
 }
 

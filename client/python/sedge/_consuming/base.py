@@ -117,7 +117,7 @@ class ConsumerBase(Client):
         check_choice("if_expired", if_expired, ("start", "end", "stop"))
         check_int("fetch_bytes", fetch_bytes, 1, limits.BATCH_BYTES)
         start, wanted = check_start("start", start), check_record_filter(keys, from_ms, to_ms)
-        reading = ReadOptions(start, isolation, if_expired, fetch_bytes, group is not None, wanted, self._is_watch)
+        reading = ReadOptions(start, isolation, if_expired, fetch_bytes, group, wanted, self._is_watch)
         self._inbox = Inbox(self._io, check_int("buffer_bytes", buffer_bytes, 1))
         interval = check_int("commit_every_ms", commit_every_ms, 1) / 1000 if auto_commit else None
         options = self._check_group(group, instance, session_ms, interval, wanted)

@@ -117,7 +117,7 @@ class Fetcher:
                 async with self._waiting_fetches:
                     return await self._resolve_start(partition)
             except (RetriableError, UnknownTopicError) as error:
-                if isinstance(error, UnknownTopicError) and not self._options.is_in_group:
+                if isinstance(error, UnknownTopicError) and self._options.group is None:
                     raise
                 self.on_trouble(partition, error, monotonic() - began)
                 await backoff.pause(error)
@@ -125,7 +125,7 @@ class Fetcher:
     async def _resolve_start(self, partition: TopicPartition) -> int:
         start = self._options.start
         offset = await self.resolve(partition, start)
-        if not self._options.is_in_group or start == "beginning" or isinstance(start, datetime):
+        if self._options.group is None or start == "beginning" or isinstance(start, datetime):
             return offset
         try:
             topic_id = (await self._request(partition, offset, 1, 0, self._options.isolation, {})).topic_id
@@ -163,6 +163,16 @@ class Fetcher:
         """Without the filter, because the reader needs the epoch and the offsets of the stored batch."""
         async with self._waiting_fetches:
             return await self._request(partition, offset, 1, 0, "uncommitted", {})
+
+    async def committed(self, partition: TopicPartition) -> Position:
+        try:
+            fields = (await self._router.request("describe_group", {"group": self._options.group})).fields
+        except RetriableError:
+            raise
+        except SedgeError:  # the group may have gone with the disk
+            return Position(0)
+        rows = zip(fields.rows("offsets", str, int, int), fields.rows("offset_details", int), strict=False)
+        return next((Position(row[2], epoch) for row, (epoch,) in rows if tuple(row[:2]) == partition), Position(0))
 
     def on_trouble(self, partition: TopicPartition, error: SedgeError, seconds: float) -> None:
         if seconds >= _WARN_AFTER_S and monotonic() >= self._warned_at + _WARN_EVERY_S:

@@ -17,6 +17,25 @@ class Position(NamedTuple):
     """The leader epoch of the record before it; 0 if unknown."""
 
 
+class ReadEpochs:
+    """Where the readers of a partition have left each of its latest epochs, the oldest first."""
+
+    _MOST = 64
+
+    def __init__(self) -> None:
+        self.ends: list[Position] = []
+
+    def move_to(self, position: Position) -> None:
+        """Forgets what was read beyond the position."""
+        offset, epoch = position
+        while self.ends and (self.ends[-1].offset >= offset or self.ends[-1].epoch == position.epoch):
+            forgotten = self.ends.pop()
+            epoch = position.epoch or forgotten.epoch
+        if offset and epoch:
+            self.ends.append(Position(offset, epoch))
+            del self.ends[: -self._MOST]
+
+
 class Mark(NamedTuple):
     """Where an earlier reader of a partition has stopped."""
 
@@ -72,6 +91,7 @@ class Progress:
         self.generation = 0
         """Rises whenever fetching stops, which makes the records fetched until then obsolete."""
         self.is_paused = False
+        self.read_epochs = ReadEpochs()
         self.topic_id = b""
         self.is_topic_deleted = False
         self.committed = position

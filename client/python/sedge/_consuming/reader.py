@@ -44,7 +44,7 @@ class ReadOptions(NamedTuple):
     isolation: Isolation
     if_expired: IfExpired
     fetch_bytes: int
-    is_in_group: bool
+    group: str | None
     filter: RecordFilter
     is_watch: bool
     """It gets LogNews, and goes on in a log that was replaced."""
@@ -68,6 +68,9 @@ class Source(Protocol):
 
     async def resolve(self, partition: TopicPartition, start: Start) -> int: ...
 
+    async def committed(self, partition: TopicPartition) -> Position:
+        """The group's commit as the mesh has it now; offset 0 if it is unknown."""
+
     def on_trouble(self, partition: TopicPartition, error: SedgeError, seconds: float) -> None: ...
 
 
@@ -86,9 +89,10 @@ class PartitionReader:
         emit: Callable[[Content], None],
     ) -> None:
         self._source, self._progress, self._options, self._emit = source, progress, options, emit
-        self._is_in_group = options.is_in_group
+        self._is_in_group = options.group is not None
         self._partition = progress.partition
         self._position = start
+        progress.read_epochs.move_to(start)
         self._is_verified = self._is_caught_up = False
         self._bounds: LogBounds | None = None
 
@@ -166,6 +170,7 @@ class PartitionReader:
             if batch.end_offset > self._position.offset:
                 self._emit(batch)
                 self._position = Position(batch.end_offset, batch.epoch)
+                self._progress.read_epochs.move_to(self._position)
         end = fetched.stable_end if self._options.isolation == "committed" else fetched.high_watermark
         self._is_caught_up = not batches or self._position.offset >= end
         if self._options.is_watch:
@@ -207,9 +212,24 @@ class PartitionReader:
             raise _Diverged(fetched.start)
 
     async def _find_first_unseen(self, log_start: int) -> int:
-        """A binary search for the first record of a higher epoch, as in section 10 of the protocol."""
-        epoch = self._position.epoch
-        low, high, is_same_log = log_start, self._position.offset, False
+        """As in section 10 of the protocol. An older copy of a disk may lack the latest epochs altogether."""
+        offset = log_start
+        for read in reversed(self._progress.read_epochs.ends):
+            offset, has_epoch = await self._find_epoch_end(read, log_start)
+            if has_epoch:
+                return offset
+        if self._is_in_group:
+            committed = await self._source.committed(self._partition)
+            if offset < committed.offset < self._position.offset:
+                end, has_epoch = await self._find_epoch_end(committed, log_start)
+                if has_epoch:
+                    return end
+        return offset
+
+    async def _find_epoch_end(self, read: Position, log_start: int) -> tuple[int, bool]:
+        """A binary search for the first record of a higher epoch. Also tells whether the log has the epoch itself."""
+        high, epoch = read
+        low, has_epoch, has_higher = log_start, False, False
         asked = low
         while epoch and low < high:
             try:
@@ -225,12 +245,12 @@ class PartitionReader:
                     if asked < fetched.end:
                         raise RetriableError(f"offset {asked} is not committed yet")
                 elif fetched.batches[0].epoch > epoch:
-                    high, is_same_log = min(high, asked, fetched.batches[0].base_offset), True
+                    high, has_higher = min(high, asked, fetched.batches[0].base_offset), True
                 else:
                     low = max(asked + 1, fetched.batches[0].end_offset)
-                    is_same_log |= fetched.batches[0].epoch == epoch
+                    has_epoch |= fetched.batches[0].epoch == epoch
             asked = (low + high) // 2
-        return max(log_start, high) if is_same_log else log_start
+        return (max(log_start, high) if has_epoch or has_higher else log_start), has_epoch
 
     async def _probe(self, offset: int) -> Fetched:
         return self._check_topic(await self._source.probe(self._partition, offset))
@@ -247,3 +267,4 @@ class PartitionReader:
         )
         self._emit(Gap(*self._partition, self._position.offset, offset, reason))
         self._position = Position(offset)
+        self._progress.read_epochs.move_to(self._position)

@@ -72,7 +72,7 @@ class WatchBase(ConsumerBase):
         elif isinstance(notice, Loss):
             self._watched.on_loss(notice)
         elif isinstance(notice, Gap) and notice.to_offset <= notice.from_offset:
-            self._watched.on_replaced(notice.partition, notice.to_offset)
+            self._watched.on_replaced(notice.partition, notice.from_offset, notice.to_offset)
         elif isinstance(notice, UnknownPartitionError) and self._watched.has_read(notice.partition):
             raise UnknownTopicError(f"topic {self._topic!r} was deleted, and created again with fewer partitions")
         if due := self._watched.due_reviews():

@@ -36,11 +36,13 @@ class _Entry(NamedTuple):
 class _Review:
     first: int
     seen_to: int
-    """The records from here on are new."""
+    """The records from here on may be new."""
+    new_from: int
+    """From here on they are. It is higher only in a log that was replaced."""
     in_doubt: set[bytes]
     """The keys whose entries the review has not met yet."""
     differing: dict[bytes, Record] = field(default_factory=dict)
-    """The last records below `seen_to` that match no entry."""
+    """The last records below `new_from` that match no entry."""
     aim: int = 0
     aims_reached: int = 0
     has_horizon_moved: bool = False
@@ -52,6 +54,8 @@ class _Log:
     position: int = 0
     start: int = 0
     horizon: int = 0
+    replaced_to: int = 0
+    """How far a log was read that has been replaced since the last review began."""
     trimmed: LogBounds | None = None
     """A new start, which counts once the reader has reached that response's end."""
     review: _Review | None = None
@@ -99,7 +103,7 @@ class WatchedKeys:
         if (review := log.review) is None:
             return self._admit(record)
         review.differing.pop(record.key, None)
-        if record.offset >= review.seen_to:
+        if record.offset >= review.new_from:
             review.in_doubt.discard(record.key)
             return self._admit(record)
         known = log.entries.get(record.key)
@@ -136,11 +140,12 @@ class WatchedKeys:
             offsets = [loss.position, *(each.offset for each in log.entries.values())]
             self._want_review(loss.partition, min(offsets))
 
-    def on_replaced(self, partition: int, offset: int) -> None:
-        """Other records have the offsets from this one on, and the reader has gone back to it."""
+    def on_replaced(self, partition: int, read_to: int, offset: int) -> None:
+        """The reader has gone back to `offset`, perhaps so far that it meets overwritten values again."""
+        log = self._logs[partition]
+        log.replaced_to = max(log.replaced_to, read_to, log.review.new_from if log.review else 0)
         self.on_moved(partition, offset)
         self._want_review(partition, offset)
-        log = self._logs[partition]
         log.start, log.trimmed = 0, None
 
     def on_topic_deleted(self) -> list[Record]:
@@ -156,7 +161,8 @@ class WatchedKeys:
         # Older values count again when newer ones are lost, which may also happen unnoticed during the review.
         listed_from = 0 if self._lookback is None else position - self._lookback
         log.position = first = min(max(min(self._wanted_reviews.pop(partition), listed_from), log.start), position)
-        log.review = _Review(first, position, {key for key, entry in log.entries.items() if entry.offset >= first})
+        in_doubt = {key for key, entry in log.entries.items() if entry.offset >= first}
+        log.review, log.replaced_to = _Review(first, position, max(position, log.replaced_to), in_doubt), 0
         return first
 
     def _entry_of(self, record: Record) -> _Entry:
