@@ -56,6 +56,7 @@ Result<Table> Table::open(std::string bytes, const TableOptions& options, Notes&
     table.choose_kinds(*surveys, notes);
     status = table.check_rows_are_records(options.data_line.has_value(), notes);
     if (status.ok()) status = table.choose_readings(*surveys, options, notes);
+    if (status.ok()) table.set_up_clock(*surveys, options, notes);
     if (status.ok()) status = table.check_records(check, notes);
     if (!status.ok()) return status;
     return table;
@@ -70,7 +71,6 @@ Status Table::read_header(std::optional<std::uint64_t> data_line) {
     reader_.skip_to_line(layout_.header_line);
     const Result<bool> has_row = reader_.next(header_);
     if (!has_row.ok()) return has_row.status();
-    header_.cells.resize(header_.extent());
     if (data_line && *data_line <= header_.line) return error_at(header_.line, "--data-line must be below this header");
     reader_.skip_to_line(data_line.value_or(0));
     return {};
@@ -78,19 +78,20 @@ Status Table::read_header(std::optional<std::uint64_t> data_line) {
 
 // Skips blank rows, and the header where files were joined.
 Result<bool> Table::next_row(RowReader& reader, Row& row) const {
-    const std::size_t width = header_.cells.size();
+    const std::size_t width = header_.extent();
     for (;;) {
         Result<bool> has_row = reader.next(row);
         if (!has_row.ok() || !*has_row) return has_row;
         if (row.extent() == 0) continue;
-        if (row.cells.size() < width || row.extent() > width) {
+        // The header's last columns may lack names.
+        if (row.cells.size() != header_.cells.size() && (row.cells.size() < width || row.extent() > width)) {
             const std::size_t cells = std::max(row.extent(), std::min(row.cells.size(), width));
             return error_at(row.line, "the row has " + std::to_string(cells) + (cells == 1 ? " cell" : " cells") +
                                           ", but the header on line " + std::to_string(header_.line) + " has " +
                                           std::to_string(width) +
                                           "; correct one of them, or give --separator or --header-line");
         }
-        row.cells.resize(width);
+        row.cells.resize(header_.cells.size());
         if (row.cells == header_.cells) continue;
         if (!std::ranges::is_permutation(row.cells, header_.cells)) return true;
         return error_at(row.line, "the header is repeated in another order; send the parts as separate files");
@@ -133,10 +134,15 @@ Result<std::size_t> Table::column_named(const std::string& name) const {
     if (found == columns_.end())
         found = std::ranges::find(columns_, lower_case(name), [](const Column& each) { return lower_case(each.name); });
     if (found != columns_.end() && !name.empty()) return static_cast<std::size_t>(found - columns_.begin());
+    return error_at(header_.line, "the header has no column " + quoted_cell(name) + ", but " + header_in_words() +
+                                      "; if another line is the header, give --header-line");
+}
+
+std::string Table::header_in_words() const {
     std::string listed;
     for (std::size_t i = 0; i < std::min(columns_.size(), kMostListedColumns); ++i)
-        listed += (i == 0 ? "" : ", ") + quoted_cell(columns_[i].name);
-    return error_at(header_.line, "the header has no column " + quoted_cell(name) + ", but " + listed);
+        if (!columns_[i].name.empty()) listed += (listed.empty() ? "" : ", ") + quoted_cell(columns_[i].name);
+    return listed;
 }
 
 Status Table::find_named_columns(const TableOptions& options) {
@@ -165,7 +171,6 @@ void Table::pair_time_columns(const std::vector<ColumnSurvey>& surveys, Notes& n
         time_column_ = found.time;
         clock_column_ = found.clock;
     }
-    if (clock_column_) widest_clock_bytes_ = surveys[*clock_column_].widest_bytes();
 }
 
 void Table::choose_kinds(const std::vector<ColumnSurvey>& surveys, Notes& notes) {
@@ -199,7 +204,7 @@ bool Table::looks_like_heading(const Row& row) const {
         else
             has_own_text = true;
     }
-    return columns_.size() > 1 && words.size() > (has_own_text ? 1U : 0U);
+    return header_.extent() > 1 && words.size() > (has_own_text ? 1U : 0U);
 }
 
 Status Table::check_rows_are_records(bool has_data_line, Notes& notes) const {
@@ -208,9 +213,11 @@ Status Table::check_rows_are_records(bool has_data_line, Notes& notes) const {
     for (Row row; *next_row(reader, row);) {
         if (!has_data_line && looks_like_heading(row))
             return with_footer_advice(
-                row, error_at(row.line,
-                              "the row has words where the others have numbers or dates; if it is the header, "
-                              "give --header-line, and otherwise --data-line with the first record's line"));
+                row,
+                error_at(row.line, "the row has words where the others have numbers or dates; line " +
+                                       std::to_string(header_.line) + " was taken as the header (" + header_in_words() +
+                                       "); if that is wrong, give --header-line with the header's line, and otherwise "
+                                       "--data-line with the first record's line"));
         if (!looks_like_total(row) && !looks_like_closing_remark(row))
             footer.reset();
         else if (!footer)
@@ -237,9 +244,80 @@ Status Table::choose_readings(const std::vector<ColumnSurvey>& surveys, const Ta
         if (!reading.ok()) return in_column(column.name, reading.status());
         column.reading = *reading;
         add_column_notes(column.name, own, notes);
-        if (i == time_column_) clock_.emplace(options.zone, reading->order, reading->mark);
     }
     return {};
+}
+
+// The whole column decides, because a Unix time may look like a date by chance.
+std::optional<DigitLayout> Table::choose_digit_layout(std::optional<DateOrder> given) const {
+    // The order may have been given for these.
+    const bool has_other_dates = std::ranges::any_of(columns_, [&](const Column& each) {
+        return each.reading.kind == ColumnKind::date && &each != &columns_[*time_column_];
+    });
+    const auto fits = [&](std::string_view cell, DigitLayout layout) {
+        const bool is_usual = layout.order == DateOrder::ymd && layout.year_digits == 4;
+        if (may_be_unix_seconds(cell) && (given != layout.order || (has_other_dates && !is_usual))) return false;
+        const auto time = iso_time_of_digits(cell, layout);
+        // Only the usual dates get their time of day from another column without --clock-column.
+        return time && (is_usual || clock_column_ || !time->time.empty());
+    };
+    std::vector<DigitLayout> layouts{DigitLayout{}};
+    if (given) layouts = {{*given, 4}, DigitLayout{}, {*given, 2}};
+    std::vector<std::uint64_t> fitting(layouts.size());
+    std::uint64_t rows = 0;
+    RowReader reader = reader_;
+    for (Row row; *next_row(reader, row); ++rows)
+        for (std::size_t i = 0; i < layouts.size(); ++i)
+            if (fits(without_spaces(row.cells[*time_column_]), layouts[i])) ++fitting[i];
+    const auto best = std::ranges::max_element(fitting);
+    if (2 * *best <= rows) return std::nullopt;
+    return layouts[static_cast<std::size_t>(best - fitting.begin())];
+}
+
+// All times have an hour, and none is above 12.
+bool Table::has_twelve_hours(RowClock clock) const {
+    RowReader reader = reader_;
+    for (Row row; *next_row(reader, row);) {
+        const Result<RowTime> time = time_of(row, clock);
+        if (!time.ok()) continue;
+        const std::size_t mark = time->iso_text.find_first_of("T ");
+        if (mark == std::string::npos || time->iso_text.substr(mark + 1, 2) > "12") return false;
+    }
+    return true;
+}
+
+void Table::find_half_day_column(const RowClock& clock, Notes& notes) {
+    std::vector<std::int64_t> votes(columns_.size());
+    RowReader reader = reader_;
+    for (Row row; *next_row(reader, row);)
+        for (std::size_t i = 0; i < votes.size(); ++i)
+            if (const auto cell = without_spaces(row.cells[i]); !cell.empty()) votes[i] += half_day_of(cell) ? 1 : -1;
+    std::optional<std::size_t> doubtful;
+    for (std::size_t i = 0; i < votes.size(); ++i) {
+        if (votes[i] <= 0 || columns_[i].is_kept_as_text) continue;
+        if (!doubtful && !has_twelve_hours(clock)) return;
+        const std::string& name = columns_[i].name;
+        if (i == clock_column_.value_or(*time_column_) + 1 ||
+            is_among(lower_case(name), {"ampm", "am/pm", "am_pm", "am pm", "meridiem"})) {
+            half_day_column_ = i;
+            notes.push_back("column " + quoted_cell(name) +
+                            " gives its times their AM or PM; --text-column excludes it");
+            return;
+        }
+        doubtful = i;
+    }
+    if (doubtful)
+        notes.push_back("column " + quoted_cell(columns_[*doubtful].name) +
+                        " does not change its times; if it should, name it AM/PM");
+}
+
+void Table::set_up_clock(const std::vector<ColumnSurvey>& surveys, const TableOptions& options, Notes& notes) {
+    if (!time_column_) return;
+    const ColumnReading& reading = columns_[*time_column_].reading;
+    const TimeSpelling spelling{reading.order, reading.mark, clock_column_ ? surveys[*clock_column_].widest_bytes() : 0,
+                                choose_digit_layout(options.date_order)};
+    find_half_day_column(RowClock({}, spelling), notes);
+    clock_.emplace(options.zone, spelling);
 }
 
 Status Table::check_records(const RecordCheck& check, Notes& notes) const {
@@ -261,9 +339,11 @@ Status Table::check_records(const RecordCheck& check, Notes& notes) const {
 }
 
 Result<RowTime> Table::time_of(const Row& row, RowClock& clock) const {
-    const std::string_view cell = without_spaces(row.cells[*time_column_]);
-    auto time = clock_column_ ? clock.read(cell, without_spaces(row.cells[*clock_column_]), widest_clock_bytes_)
-                              : clock.read(cell);
+    const auto cell_in = [&](std::optional<std::size_t> column) {
+        return column ? std::optional(without_spaces(row.cells[*column])) : std::nullopt;
+    };
+    auto time =
+        clock.read({without_spaces(row.cells[*time_column_]), cell_in(clock_column_), cell_in(half_day_column_)});
     if (time.ok()) return time;
     return Status{ErrorCode::bad_request,
                   time_columns_in_words() + ", " + error_at(row.line, time.status().message).message};
@@ -280,7 +360,7 @@ void Table::note_last_time(const Row& row, const RowTime& time, Notes& notes) co
         notes.push_back("the " + time_columns_in_words() + " make its times; the last is " + time.iso_text);
     else if (time.iso_text.empty())
         notes.push_back("its last time, " + quoted_cell(without_spaces(row.cells[*time_column_])) + ", is read as " +
-                        format_iso_time(time.unix_ms));
+                        format_iso_time(time.unix_ms) + "; if that is wrong, see --date-order");
 }
 
 Status Table::check_utc_is_meant(Notes& notes) const {

@@ -52,6 +52,7 @@ class Table {
 
     Table(std::string text, const Layout& layout, std::uint64_t footer_lines);
     Status with_footer_advice(const Row& row, Status failure) const;
+    std::string header_in_words() const;
     Status read_header(std::optional<std::uint64_t> data_line);
     Result<bool> next_row(RowReader& reader, Row& row) const;
     Result<std::vector<ColumnSurvey>> survey_rows();
@@ -63,6 +64,10 @@ class Table {
     bool looks_like_heading(const Row& row) const;
     Status check_rows_are_records(bool has_data_line, Notes& notes) const;
     Status choose_readings(const std::vector<ColumnSurvey>& surveys, const TableOptions& options, Notes& notes);
+    std::optional<DigitLayout> choose_digit_layout(std::optional<DateOrder> given) const;
+    bool has_twelve_hours(RowClock clock) const;
+    void find_half_day_column(const RowClock& clock, Notes& notes);
+    void set_up_clock(const std::vector<ColumnSurvey>& surveys, const TableOptions& options, Notes& notes);
     Status check_records(const RecordCheck& check, Notes& notes) const;
     Result<RowTime> time_of(const Row& row, RowClock& clock) const;
     std::string time_columns_in_words() const;
@@ -79,7 +84,7 @@ class Table {
     std::optional<std::size_t> key_column_;
     std::optional<std::size_t> time_column_;
     std::optional<std::size_t> clock_column_;
-    std::size_t widest_clock_bytes_ = 0;
+    std::optional<std::size_t> half_day_column_;  // AM or PM
     std::optional<RowClock> clock_;
     std::uint64_t first_line_ = UINT64_MAX;
     std::uint64_t last_line_ = 0;

@@ -3,6 +3,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include "client/cli/csv/cell_scanner.h"
 #include "client/cli/csv/csv_rows.h"
 #include "schema/text/iso_time.h"
 #include "schema/text/parse_time.h"
@@ -34,10 +35,26 @@ Result<RowTime> read_unix_time(std::string_view cell, const std::string& number)
 
 }  // namespace
 
-Result<RowTime> RowClock::read(std::string_view cell) {
+bool may_be_unix_seconds(std::string_view cell) { return CellScanner(cell).digits().size() == 10; }
+
+Result<RowTime> RowClock::read(const TimeCells& cells) {
+    const auto half = half_day_of(cells.half_day.value_or(""));
+    if (cells.half_day && !half) return wrong_time(*cells.half_day, "stands where the other rows have AM or PM");
+    return cells.clock ? read_two(cells.time, *cells.clock, half) : read_one(cells.time, half);
+}
+
+Result<RowTime> RowClock::read_one(std::string_view cell, std::optional<HalfDay> half) {
     if (cell.empty()) return Status{ErrorCode::bad_request, "the time is missing"};
-    if (auto spelled = iso_time_of(cell, order_)) return read_spelled(std::move(*spelled));
-    if (const auto number = json_number(cell, mark_)) return read_unix_time(cell, *number);
+    if (auto spelled = iso_time_of(cell, spelling_.order)) return read_spelled(std::move(*spelled), half);
+    const auto number = json_number(cell, spelling_.mark);
+    auto packed = iso_time_of_digits(cell, spelling_.digits.value_or(DigitLayout{}));
+    if (packed && (spelling_.digits || !may_be_unix_seconds(cell))) {
+        Result<RowTime> time = read_spelled(std::move(*packed), half);
+        if (time.ok()) time->iso_text = number ? "" : cell;  // the value keeps the cell as it is
+        return time;
+    }
+    if (number && spelling_.digits) return wrong_time(cell, "is no valid date, as the column's other numbers are");
+    if (number) return read_unix_time(cell, *number);
     if (iso_clock_of(cell))
         return wrong_time(cell,
                           "has no valid date; name the dates with --time-column, and this column with --clock-column");
@@ -46,28 +63,36 @@ Result<RowTime> RowClock::read(std::string_view cell) {
     return wrong_time(cell, "is no valid date and time; write it as 2025-03-01 12:00:00, and a zone as +01:00");
 }
 
-Result<RowTime> RowClock::read(std::string_view date_cell, std::string_view clock_cell,
-                               std::size_t widest_clock_bytes) {
+Result<RowTime> RowClock::read_two(std::string_view date_cell, std::string_view clock_cell,
+                                   std::optional<HalfDay> half) {
     if (date_cell.empty()) return Status{ErrorCode::bad_request, "the date is missing"};
-    auto day = iso_time_of(date_cell, order_);
+    auto day = iso_time_of(date_cell, spelling_.order);
+    if (!day && spelling_.digits) day = iso_time_of_digits(date_cell, *spelling_.digits);
     if (!day) day = iso_day_of_digits(date_cell);
     if (!day) return wrong_time(date_cell, "is no valid date; write it as 2025-03-01");
     if (!day->is_whole_day()) return wrong_time(date_cell, "has a time of day already; leave out --clock-column");
     if (clock_cell.empty()) return Status{ErrorCode::bad_request, "the time of day is missing"};
     auto clock = iso_clock_of(clock_cell);
-    if (!clock) clock = iso_clock_of_number(clock_cell, widest_clock_bytes);
+    if (!clock) clock = iso_clock_of_number(clock_cell, spelling_.widest_clock_bytes);
     if (!clock) return wrong_time(clock_cell, "is no valid time of day; write it as 13:05:00");
     auto time = on_day(std::move(day->date), std::move(*clock));
-    return time ? read_spelled(std::move(*time)) : wrong_time(date_cell, "is before 1970");
+    return time ? read_spelled(std::move(*time), half) : wrong_time(date_cell, "is before 1970");
 }
 
-Result<RowTime> RowClock::read_spelled(IsoTime time) {
+Result<RowTime> RowClock::read_spelled(IsoTime time, std::optional<HalfDay> half) {
+    if (half && !time.time.empty()) {
+        const int hour = std::stoi(time.time.substr(1, 2)) % 12 + (half == HalfDay::pm ? 12 : 0);
+        time.time.replace(1, 2, std::to_string(100 + hour).substr(1));
+    }
     const auto as_written = parse_iso_time(time.text());
     if (!as_written) return wrong_time(time.text(), "is before 1970");
     if (!time.zone.empty()) return RowTime{*as_written, time.text()};
     const auto local_ms = static_cast<std::int64_t>(*as_written);
     const std::optional<int> offset = zone_ ? offset_at(local_ms) : 0;
-    if (!offset) return wrong_time(time.text(), "is skipped in this zone, as summer time begins");
+    if (!offset)
+        return wrong_time(time.text(),
+                          "is skipped in this zone, as summer time begins; correct it, or give --time-zone " +
+                              zone_text(zone_(local_ms - kWholeDayMs)) + " if the clock stays on winter time");
     const std::int64_t unix_ms = local_ms - *offset * kMinuteMs;
     if (unix_ms < 0) return wrong_time(time.text(), "is before 1970");
     if (unix_ms != last_ms_) {

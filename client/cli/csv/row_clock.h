@@ -14,29 +14,46 @@ using ZoneRule = std::function<int(std::int64_t unix_ms)>;
 
 struct RowTime {
     std::uint64_t unix_ms = 0;
-    std::string iso_text;  // with its zone; empty if the cell is a Unix time
+    std::string iso_text;  // with its zone; empty if the cell is a number
 };
+
+// The cells of a row that make its time.
+struct TimeCells {
+    std::string_view time;  // or only the date
+    std::optional<std::string_view> clock{};
+    std::optional<std::string_view> half_day{};
+};
+
+// What the whole columns show about their cells.
+struct TimeSpelling {
+    DateOrder order = DateOrder::dmy;
+    DecimalMark mark = DecimalMark::point;
+    std::size_t widest_clock_bytes = 0;   // see iso_clock_of_number()
+    std::optional<DigitLayout> digits{};  // if its numbers are dates
+};
+
+// Ten digits, as in 1741986300, but also in 2025030113.
+bool may_be_unix_seconds(std::string_view cell);
 
 // One for each pass over a file.
 class RowClock {
   public:
     // An empty `zone` is UTC.
-    RowClock(ZoneRule zone, DateOrder order, DecimalMark mark) : zone_(std::move(zone)), order_(order), mark_(mark) {}
+    RowClock(ZoneRule zone, const TimeSpelling& spelling) : zone_(std::move(zone)), spelling_(spelling) {}
 
     // A time in the hour that repeats when summer time ends is the earlier one, until the rows' clock has gone back.
-    Result<RowTime> read(std::string_view cell);
-    // The same for a date and a time of day in two cells. See iso_clock_of_number() for `widest_clock_bytes`.
-    Result<RowTime> read(std::string_view date_cell, std::string_view clock_cell, std::size_t widest_clock_bytes);
+    Result<RowTime> read(const TimeCells& cells);
     // A time of day had no zone, and none was given.
     bool has_assumed_utc() const { return has_assumed_utc_; }
 
   private:
-    Result<RowTime> read_spelled(IsoTime time);
+    Result<RowTime> read_one(std::string_view cell, std::optional<HalfDay> half);
+    Result<RowTime> read_two(std::string_view date_cell, std::string_view clock_cell, std::optional<HalfDay> half);
+    Result<RowTime> read_spelled(IsoTime time, std::optional<HalfDay> half);
     std::optional<int> offset_at(std::int64_t local_ms);
 
     ZoneRule zone_;
-    DateOrder order_;
-    DecimalMark mark_;
+    TimeSpelling spelling_;
     std::int64_t last_ms_ = 0;
     std::int64_t step_ms_ = 0;        // between the last two different times
     std::uint64_t rows_at_last_ = 0;  // that have the last time

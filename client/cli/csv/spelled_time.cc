@@ -171,6 +171,33 @@ std::optional<IsoTime> iso_day_of_digits(std::string_view cell) {
     return iso_time_of(std::string(cell).insert(6, "-").insert(4, "-"), DateOrder::ymd);
 }
 
+std::optional<IsoTime> iso_time_of_digits(std::string_view cell, DigitLayout layout) {
+    constexpr std::size_t kClockDigits = 6;
+    const std::size_t date_digits = layout.year_digits + 4;
+    if (CellScanner(cell).digits().size() < date_digits) return std::nullopt;
+    const std::size_t first = layout.order == DateOrder::ymd ? layout.year_digits : 2;
+    std::string text = std::string(cell.substr(0, date_digits)).insert(first + 2, "-").insert(first, "-");
+    if (CellScanner scanner(cell.substr(date_digits)); !scanner.rest().empty()) {
+        const bool is_set_apart = !scanner.any_of("Tt _-").empty();
+        std::string clock(scanner.digits());
+        if (!is_set_apart || !scanner.rest().starts_with(':')) {
+            if (clock.empty() || clock.size() % 2 != 0 || clock.size() > kClockDigits) return std::nullopt;
+            if (clock.size() < kClockDigits && !CellScanner(scanner).any_of(".,:").empty()) return std::nullopt;
+            clock.resize(kClockDigits, '0');
+            clock.insert(4, ":").insert(2, ":");
+        }
+        text.append(" ").append(clock).append(scanner.rest());
+    }
+    auto time = iso_time_of(text, layout.order);
+    return time && time->date >= "1970" && time->date < "2100" ? time : std::nullopt;
+}
+
+std::optional<HalfDay> half_day_of(std::string_view cell) {
+    const std::string word = lower_case(cell);
+    if (word == "am" || word == "a.m.") return HalfDay::am;
+    return word == "pm" || word == "p.m." ? std::optional(HalfDay::pm) : std::nullopt;
+}
+
 std::optional<IsoTime> iso_clock_of(std::string_view cell) {
     if (cell.size() > kLongestDateCell) return std::nullopt;
     const std::string lower = lower_case(cell);

@@ -29,6 +29,17 @@ std::optional<IsoTime> iso_time_of(std::string_view cell, DateOrder order);
 // The same for 20250301.
 std::optional<IsoTime> iso_day_of_digits(std::string_view cell);
 
+// How a date without separators is written.
+struct DigitLayout {
+    DateOrder order = DateOrder::ymd;
+    std::size_t year_digits = 4;
+};
+// 20250301, 2025030113, 202503011300, 20250301130000 or 20250301T130000+01, in the years 1970 to 2099.
+std::optional<IsoTime> iso_time_of_digits(std::string_view cell, DigitLayout layout);
+
+enum class HalfDay : std::uint8_t { am, pm };
+std::optional<HalfDay> half_day_of(std::string_view cell);
+
 // A time of day, with an empty date: 9:05, 9:05:30 PM, 09.05.30, 9h05, 09:05+01:00, 24:00.
 std::optional<IsoTime> iso_clock_of(std::string_view cell);
 // One that looks like a number: 9, 905, 90530 or 9.05. Its column's widest cell shows how many zeros it lacks in front.

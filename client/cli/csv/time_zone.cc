@@ -27,6 +27,16 @@ std::optional<int> fixed_offset_minutes(const std::string& name) {
     return static_cast<int>((ms_of(noon) - ms_of(there->text())) / 60'000);
 }
 
+Status unknown_zone(const std::string& name) {
+    std::error_code ignored;
+    const bool has_zones = std::filesystem::exists("/usr/share/zoneinfo/Europe", ignored);
+    const bool needs_zones = !has_zones && name.find('/') != std::string::npos;
+    return {ErrorCode::bad_request,
+            "this machine knows no zone " + quoted_cell(name) +
+                (needs_zones ? "; install tzdata" : "; name a region and a city, such as Europe/Oslo") +
+                ", or give an offset such as +01:00"};
+}
+
 }  // namespace
 
 Result<ZoneRule> zone_called(const std::string& name) {
@@ -37,8 +47,7 @@ Result<ZoneRule> zone_called(const std::string& name) {
         const std::string file = "/usr/share/zoneinfo/" + name;
         std::error_code ignored;
         if (name.find('.') != std::string::npos || !std::filesystem::is_regular_file(file, ignored))
-            return Status{ErrorCode::bad_request, "this machine knows no zone " + quoted_cell(name) +
-                                                      "; install tzdata, or give an offset such as +01:00"};
+            return unknown_zone(name);
         ::setenv("TZ", (":" + file).c_str(), 1);
     }
     ::tzset();

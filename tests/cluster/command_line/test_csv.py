@@ -102,6 +102,12 @@ def test_a_key_that_the_user_may_not_write_sends_nothing(new_node, keys):
     send(ann, "--key-column", "k", stdin=mixed)
 
 
+@pytest.mark.parametrize(("zone", "remedy"), [("CEST", b"a region and a city"), ("Europe/Oslo", b"--time-zone +01:00")])
+def test_a_zone_that_does_not_fit_has_a_remedy(sedge, zone, remedy):
+    refused = send(sedge, "--time-column", "t", "--time-zone", zone, stdin=b"t,v\n2025-03-30 02:30,1\n", ok=False)
+    assert remedy in refused.stderr
+
+
 def test_a_loggers_export(sedge):
     export = b"Probe;Day;At\r\n3E12;01.03.2025;1300\r\nEND;1\r\n"
     columns = ("--key-column", "probe", "--time-column", "day", "--clock-column", "at", "--time-zone", "Europe/Oslo")

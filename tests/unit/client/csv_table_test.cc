@@ -101,6 +101,7 @@ TEST_CASE("a file that cannot be read without a guess names the line and the rem
         {"a,b\n13/2/2025,x\n2/13/2025,x\n", "line 3: '2/13/2025' has its day and month in another order"},
         {"a,b\n25/03/01,x\n25/03/02,x\n", "may begin with its year"},
         {"Logger,TR-72\nSerial,1234\nTime,Temp\n2025-03-01,21.5\n2025-03-02,21.6\n", "line 3: the row has words"},
+        {"Site,Oslo\nLogger,X\n\nt,v\n2025-01-01,1\n2025-01-02,2\n", "line 1 was taken as the header ('Site', 'Oslo')"},
         {"id,temp\n,°C\na,21.5\n", "--data-line"},
         {"id,temp\na,21\ntemp,id\n23,b\n", "line 3: the header is repeated in another order"},
         {std::string("a,b\n1,\0\n", 8), "line 2: it has zero bytes"},
@@ -141,6 +142,37 @@ TEST_CASE("a time is the same in every spelling", "[csv_table]") {
                                       "1741986300000", "20250314210500", "20250314T210500Z");
     INFO(cell);
     CHECK(timestamps_of_file("t;v\n" + cell + ";1\n") == std::vector<std::uint64_t>{1'741'986'300'000});
+}
+
+TEST_CASE("a date without separators obeys the zone and the order", "[csv_table]") {
+    const ZoneRule zone = [](std::int64_t) { return 60; };
+    for (const std::string cell : {"202503011300", "20250301130000", "20250301T130000", "20250301_1300",
+                                   "20250301 13:00", "20250301T0700-0500", "1740830400"})
+        CHECK(timestamps_of_file("t,v\n" + cell + ",1", zone).at(0) == 1'740'830'400'000);
+    CHECK(timestamps_of_file("t\n20250301", zone) == timestamps_of_file("t\n2025-03-01", zone));
+    TableOptions options{.time_column = "t", .date_order = DateOrder::ymd, .zone = zone};
+    for (const std::string cells : {"2025030113", "250301130000", "2503011300", "1701011200\n1740830400"})
+        CHECK_THAT(notes_on_file("t\n" + cells, options), Catch::Contains("2025-03-01T12:00:00Z"));
+    CHECK(values_of_file("t\n2025030113", options) == Values{R"({"t":2025030113})"});
+    CHECK_THAT(values_of_file("t\n2025022713\n2025022813\n2025022913", options).at(0), Catch::Contains("line 4"));
+    options.date_order = DateOrder::dmy;
+    for (const std::string cell : {"140320251300", "140325130000", "202503141300"})
+        CHECK_THAT(notes_on_file("t\n" + cell, options), Catch::Contains("2025-03-14T12:00:00Z"));
+}
+
+TEST_CASE("AM and PM may have a column of their own", "[csv_table]") {
+    for (const std::string file :
+         {"t,Time,x\n2025-03-01,12:30,AM\n2025-03-01,1:00,PM", "AM/PM,t\na.m.,2025-03-01 0:30\np.m.,2025-03-01 1:00",
+          "t,shift\n2025-03-01 0:30,PM\n2025-03-01 13:00,AM"})
+        CHECK(timestamps_of_file(file) == timestamps_of_file("t\n2025-03-01 00:30\n2025-03-01 13:00"));
+    CHECK_THAT(notes_on_file("shift,t\nPM,2025-03-01 1:00", {.time_column = "t"}), Catch::Contains("name it AM/PM"));
+    CHECK_THAT(values_of_file("t,x\n2025-03-01 1:00,PM\n2025-03-01 2:00,", {.time_column = "t"}).at(0),
+               Catch::Contains("line 3"));
+}
+
+TEST_CASE("the last column may lack a name", "[csv_table]") {
+    CHECK(values_of_file("a,b,\n1,2,3\n") == Values{R"({"a":1,"b":2,"column_3":3})"});
+    CHECK_THAT(values_of_file("a,b,\n1,2,\n1,5,2,\n").at(0), Catch::Contains("line 3: the row has 3 cells"));
 }
 
 TEST_CASE("a cell that is no time is refused", "[csv_table]") {
