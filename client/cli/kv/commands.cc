@@ -9,7 +9,8 @@ namespace sedge::cli {
 namespace {
 
 constexpr const char* kConditionNotes =
-    "A condition needs a topic with cleanup=compact and partitions_fixed=true. If it does not hold, nothing is stored, "
+    "A condition needs a topic with cleanup=compact and partitions_fixed=true; such a topic deletes all but the last "
+    "value of each key. If the condition does not hold, nothing is stored, "
     "the exit code is 1, and the message names the offset of the present value. `sedge kv get --json` shows it too.";
 
 CLI::App* add_key_verb(CLI::App* command, KvArguments& arguments) {

@@ -126,6 +126,12 @@ void tell_of_omissions(const KeyListing& listing, const std::string& topic) {
     }
 }
 
+void tell_of_wildcards(const KeyListing& listing, const std::vector<std::string>& filters) {
+    const auto has_star = [](const std::string& each) { return each.find('*') != std::string::npos; };
+    if (listing.records.empty() && std::ranges::any_of(filters, has_star))
+        complain("note: * is no wildcard in a key filter; + stands for one level, and # for the rest, as in 'hall/#'");
+}
+
 int follow_changes(const Context& context, const KvArguments& arguments, const KeyPrinter& printer,
                    KeyChanges& changes) {
     int code = kDone;
@@ -215,6 +221,7 @@ int kv_list(const Context& context, const KvArguments& arguments) {
     if (!listing.ok())
         return report_kv_failure(context, store, "list the keys of " + arguments.topic, arguments.topic,
                                  listing.status());
+    tell_of_wildcards(*listing, arguments.filters);
     if (arguments.older_than) {
         const std::uint64_t before_ms = now_ms - std::min(now_ms, age_ms);
         std::erase_if(listing->records, [&](const KeyRecord& record) { return record.timestamp_ms >= before_ms; });
@@ -236,6 +243,7 @@ int kv_watch(const Context& context, const KvArguments& arguments) {
     std::signal(SIGPIPE, SIG_IGN);
     if (!print_listing(*printer, watch->present)) return kDone;
     tell_of_omissions(watch->present, arguments.topic);
+    tell_of_wildcards(watch->present, arguments.filters);
     const std::size_t keys = std::exchange(watch->present, {}).records.size();
     complain(std::to_string(keys) + (keys == 1 ? " key has a value" : " keys have a value") + "; watching for changes");
     return follow_changes(context, arguments, *printer, *watch->changes);

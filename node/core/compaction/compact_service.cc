@@ -45,7 +45,8 @@ Status CompactService::check_compactable(const Topic& topic, const Partition& pa
     const std::string& name = topic.description.name;
     if (!topic.description.config.compacts) {
         return {ErrorCode::invalid_config, "topic '" + name + "' is not compacted. To keep only the last value of " +
-                                               "each key: sedge topic alter " + name + " cleanup=compact"};
+                                               "each key, and delete all older ones for good: sedge topic alter " +
+                                               name + " cleanup=compact"};
     }
     const bool leads = partition.is_replicated() ? partition.is_leader() && !partition.is_learning_high_watermark()
                                                  : !partition.is_elsewhere;

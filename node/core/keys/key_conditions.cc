@@ -25,9 +25,12 @@ Status check_conditional_write(const KeyConditions::Write& write, const Topic& t
         const std::string settings = config.compacts           ? "partitions_fixed=true"
                                      : config.partitions_fixed ? "cleanup=compact"
                                                                : "cleanup=compact partitions_fixed=true";
+        const std::string warning = config.compacts ? ""
+                                                    : ". That deletes all but the last value of each key for good, "
+                                                      "so use another topic if you need the older ones";
         return {ErrorCode::invalid_config,
                 "a condition needs a compacted topic with a fixed number of partitions: `sedge topic alter " + name +
-                    " " + settings + "`; nothing was stored"};
+                    " " + settings + "`" + warning + "; nothing was stored"};
     }
     const KeyCondition& condition = write.request.condition;
     if (condition.if_offset && condition.if_absent)

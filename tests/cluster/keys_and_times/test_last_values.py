@@ -48,6 +48,16 @@ def test_get_list_and_delete_hold_through_a_restart(node, settings):
         node.restart()
 
 
+def test_advice_names_the_cost_of_compaction_and_the_wildcards(node):
+    sedge = Sedge(node)
+    sedge.run("topic", "create", "log")
+    assert "for good" in refusal(sedge, "kv", "put", "log", "k", "v", "--if-absent")
+    assert "for good" in refusal(sedge, "topic", "compact", "log")
+    assert b"/#" in sedge.run("kv", "list", "log", "h/*").stderr
+    sedge.run("kv", "put", "log", "h/*", "v")
+    assert b"/#" not in sedge.run("kv", "list", "log", "h/*").stderr
+
+
 def test_a_condition_names_the_present_offset(node):
     sedge = Sedge(node)
     sedge.run("topic", "create", "t", *TABLE)
