@@ -7,6 +7,9 @@
 #include "node/core/access/member_owner.h"
 #include "node/core/base/overloaded.h"
 #include "schema/keys/record_matcher.h"
+#include "schema/topics/topic_pattern.h"
+#include "schema/util/printable.h"
+#include "schema/util/shell_word.h"
 
 namespace sedge::node {
 namespace {
@@ -63,6 +66,7 @@ class MissingPermission {
     }
     Missing operator()(const ConsumerHeartbeatRequest& request) const {
         if (const Missing missing = on_group(Operation::read, request.group)) return missing;
+        if (request.leave) return std::nullopt;
         if (const Missing missing = on_subscription(request.topics)) return missing;
         return on_subscription(request.patterns);
     }
@@ -146,6 +150,34 @@ concept ManagesUsers = OneOf<Body, AddUserRequest, AlterUserRequest, RemoveUserR
                              RemovePermissionRequest, RevokeUserRequest, ListRevocationsRequest,
                              CreateInvitationRequest, DeleteInvitationRequest, ListInvitationsRequest>;
 
+// As lacks_permission(), for a heartbeat, whose topics may be patterns. A permission has a '*' only at its end.
+Status lacks_subscription(const UserDirectory& users, const Principal& principal, const Need& need) {
+    Status status = lacks_permission(users, principal, need);
+    if (status.reason != ErrorReason::topic_permission || principal.kind != Principal::Kind::user ||
+        !is_topic_pattern(need.name) || !check_subscription(need.name).ok())
+        return status;
+    const std::string user(users.name_of(principal)), wanted(need.name.substr(0, need.name.find('*') + 1));
+    status.message = "user '" + user + "' may not read all topics that the subscription '" + std::string(need.name) +
+                     "' can match; subscribe to fewer";
+    if (!is_reserved_name(need.resource, wanted)) {
+        status.message += ", or the admin can allow it with `sedge acl allow " + user + " read --topic" +
+                          (wanted.starts_with('-') ? "=" : " ") + shell_word(wanted) + "`";
+    }
+    return status;
+}
+
+// The heartbeat may be in the name of another user's member, whose subscription must not be revealed.
+Status forbidden_subscription(const UserDirectory& users, const Principal& principal, std::string_view group,
+                              std::string_view topic) {
+    if (!users.is_valid(principal) || users.knows_topic(principal, topic))
+        return lacks_subscription(users, principal, {Operation::read, ResourceKind::topic, topic});
+    return {ErrorCode::not_authorized,
+            "this member of group '" + printable(group) +
+                "' subscribes to more than the user may read; the admin can see its topics with `sedge group "
+                "describe`, and allow them with `sedge acl allow`",
+            ErrorReason::topic_permission};
+}
+
 // Tells a link that the record is at fault, and not its user.
 std::optional<Offset> first_forbidden_copy(ByteView batch, const KeyMatcher& permitted) {
     const auto header = read_batch_header(batch);
@@ -191,10 +223,11 @@ bool Authorizer::admit_by_rule(const ConnectionId& from, const Request& request)
                 return lists_itself || refuse(from, request, needs_admin(principal));
             } else {
                 const std::optional<Need> missing = MissingPermission(*this, from)(body);
-                if (missing) return refuse(from, request, lacks_permission(users_, principal, *missing));
-                if constexpr (OneOf<Body, GroupHeartbeatRequest, ConsumerHeartbeatRequest>)
+                if constexpr (OneOf<Body, GroupHeartbeatRequest, ConsumerHeartbeatRequest>) {
+                    if (missing) return refuse(from, request, lacks_subscription(users_, principal, *missing));
                     return admit_member(from, request, body);
-                return true;
+                }
+                return !missing || refuse(from, request, lacks_permission(users_, principal, *missing));
             }
         },
         request.body);
@@ -326,10 +359,11 @@ bool Authorizer::admit_member(const ConnectionId& from, const Request& request,
                               const ConsumerHeartbeatRequest& heartbeat) {
     const auto topic = barred_.find(from.principal, heartbeat.group, heartbeat.member);
     if (!topic) return true;
-    const bool keeps_subscription = heartbeat.leave ? heartbeat.will_return : heartbeat.epoch != 0;
+    if (heartbeat.leave && heartbeat.will_return) return true;  // a pause renews the session only once
+    const bool keeps_subscription = !heartbeat.leave && heartbeat.epoch != 0;
     if (keeps_subscription && !allows(from, {Operation::read, ResourceKind::topic, *topic})) {
         if (!heartbeat.topics && !heartbeat.patterns)
-            return refuse(from, request, forbidden_assignment(from.principal, *topic));
+            return refuse(from, request, forbidden_subscription(users_, from.principal, heartbeat.group, *topic));
         return reject(from, request, {ErrorCode::stale_generation, "the member has lost a permission; join again"});
     }
     barred_.remove(from.principal, heartbeat.group, heartbeat.member);
@@ -340,7 +374,7 @@ Status Authorizer::check_stored_topics(const ConnectionId& to, const ConsumerHea
     for (const std::string& topic : response.subscription) {
         if (allows(to, {Operation::read, ResourceKind::topic, topic})) continue;
         barred_.add(to.principal, response.group, response.member, topic);
-        return logged(to, "consumer_heartbeat", forbidden_assignment(to.principal, topic));
+        return logged(to, "consumer_heartbeat", forbidden_subscription(users_, to.principal, response.group, topic));
     }
     return {};
 }

@@ -73,6 +73,7 @@ void UserDirectory::revoke_certificates(std::string_view name, std::uint64_t unt
     const auto login = logins_.find(name);
     if (login == logins_.end()) return;
     revoked_.insert({Principal::Kind::user, login->second});
+    former_permissions_.erase(login->second);
     auto entry = by_credential_.extract(login->second);
     entry.key() = login->second = next_login_--;
     by_credential_.insert(std::move(entry));
@@ -91,8 +92,10 @@ void UserDirectory::update_login(std::string_view name, const User* before, cons
         by_credential_.erase(login->second);
         if (!stays_valid || !std::ranges::includes(after->permissions, before->permissions)) {
             revoked_.insert({Principal::Kind::user, login->second});
+            former_permissions_[login->second] = before->permissions;
         }
         if (stays_valid) return;
+        former_permissions_.erase(login->second);
         logins_.erase(login);
     }
     if (after) logins_.emplace(name, next_login_--);

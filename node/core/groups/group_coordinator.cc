@@ -31,6 +31,11 @@ std::vector<std::string> sorted(const std::vector<std::string_view>& topics) {
     return {unique.begin(), unique.end()};
 }
 
+void add_former_id(GroupMember& member, const std::string& id) {
+    if (member.former_ids.size() >= kFormerIds) member.former_ids.erase(member.former_ids.begin());
+    member.former_ids.push_back(id);
+}
+
 }  // namespace
 
 GroupCoordinator::GroupCoordinator(const Catalogue& topics, GroupLimits limits, GroupSettings settings)
@@ -187,8 +192,7 @@ Status GroupCoordinator::replace_static(const std::string& name, const std::stri
     GroupMembers members = store_.group(name).members;
     GroupMember member = std::move(members.by_id.extract(old_id).mapped());
     if (std::ranges::count(member.former_ids, request.member) > 0) return instance_fenced(request.instance);
-    if (member.former_ids.size() >= kFormerIds) member.former_ids.erase(member.former_ids.begin());
-    member.former_ids.push_back(old_id);
+    add_former_id(member, old_id);
     member.epoch = ++members.epoch;
     member.session_ms = request.session_ms;
     member.topics = sorted(*request.topics);
@@ -241,7 +245,7 @@ Status GroupCoordinator::kafka_heartbeat(std::uint64_t now_ms, const Asker& from
     return conclude({}, from, request.leave ? ConsumerHeartbeatResponse{} : consumer_assignment(store_, request.group, request.member));
 }
 
-// A static member takes the place and the partitions of its paused predecessor.
+// A static member takes the place and the partitions of its predecessor, which is paused or native.
 Status GroupCoordinator::kafka_join(const ConsumerHeartbeatRequest& request, std::uint64_t owner) {
     if (shared_since_tick_ >= kSharedPerTick) return {ErrorCode::busy, "too many members join at once; try again"};
     const std::string name(request.group);
@@ -251,6 +255,7 @@ Status GroupCoordinator::kafka_join(const ConsumerHeartbeatRequest& request, std
     if (const std::string* holder = members.holder_of(request.instance)) {
         predecessor = *holder;
         member = std::move(members.by_id.extract(predecessor).mapped());
+        if (!member.kafka) add_former_id(member, predecessor);
     } else if (members.by_id.size() >= limits::kMaxGroupMembers) {
         return {ErrorCode::invalid_config, "group '" + name + "' has " + std::to_string(limits::kMaxGroupMembers) + " members already"};
     } else if (Status status = admit_member(name); !status.ok()) {
@@ -258,9 +263,11 @@ Status GroupCoordinator::kafka_join(const ConsumerHeartbeatRequest& request, std
     }
     member.owner = owner;
     members.by_id.emplace(request.member, after_heartbeat(std::move(member), request, 0));
-    Status status = change_members(name, std::move(members));
-    if (status.ok()) sessions_.erase({name, predecessor});
-    return status;
+    if (Status status = change_members(name, std::move(members)); !status.ok()) return status;
+    const auto session = sessions_.extract({name, predecessor});
+    if (session.empty()) return {};
+    if (const auto& waiting = session.mapped().waiting) store_.reject(waiting->from, instance_fenced(request.instance));
+    return {};
 }
 
 // Only a heartbeat checks the deadline of a revocation. A member that sends none loses its session.
@@ -457,7 +464,7 @@ void GroupCoordinator::apply_offsets(std::uint64_t now_ms, const Record& record)
 
 Status GroupCoordinator::remove(const Asker& from, const DeleteGroupRequest& request) {
     if (!store_.has(request.group)) return unknown_group(request.group);
-    if (store_.group(request.group).member_count() > 0) return group_in_use(request.group);
+    if (store_.group(request.group).member_count() > 0) return explain_static_members(store_.group(request.group), group_in_use(request.group));
     if (store_.room().record_bytes == 0) return store_.room().refusal;
     store_.store(request.group, encode_group_deleted());
     store_.reply(from, DeleteGroupResponse{});

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "node/core/access/consumer_protocol.h"
+#include "node/core/groups/group_views.h"
 #include "schema/topics/topic_pattern.h"
 
 namespace sedge::node {
@@ -77,12 +78,13 @@ Status GroupOffsets::check_commit(const Request& request) const {
         if (request.epoch == member->epoch && !kIsTransactional) member = nullptr;
     } else if (request.is_classic) {
         const std::size_t tolerant = kIsTransactional ? group.members.count_kafka_members() : 0;
-        if (request.member.empty() && group.members.by_id.size() > tolerant) return group_in_use(request.group);
+        if (request.member.empty() && group.members.by_id.size() > tolerant)
+            return explain_static_members(group, group_in_use(request.group));
         Status status =
             check_classic_committer(group.classic, request.member, request.instance, request.epoch, kIsTransactional);
         if (!status.ok()) return status;
     } else if (request.member.empty()) {
-        if (group.member_count() > 0) return group_in_use(request.group);
+        if (group.member_count() > 0) return explain_static_members(group, group_in_use(request.group));
     } else {
         if (member == nullptr && group.members.holder_of(request.instance) != nullptr)
             return instance_fenced(request.instance);
@@ -214,7 +216,7 @@ Status GroupOffsets::remove(const GroupAsker& from, const DeleteOffsetsRequest& 
     if (!store_.has(request.group)) return unknown_group(request.group);
     const ConsumerGroup& group = store_.group(request.group);
     const auto subscriptions = subscriptions_of(group);
-    if (!subscriptions) return group_in_use(request.group);
+    if (!subscriptions) return explain_static_members(group, group_in_use(request.group));
     std::set<std::string_view> checked;
     std::set<PartitionId> deleted;
     for (const NamedPartition& each : request.partitions) {
@@ -222,8 +224,9 @@ Status GroupOffsets::remove(const GroupAsker& from, const DeleteOffsetsRequest& 
         if (!topic) continue;
         const auto reads_it = [&](const std::string& text) { return subscription_matches(text, each.topic); };
         if (checked.insert(each.topic).second && std::ranges::any_of(*subscriptions, reads_it))
-            return {ErrorCode::group_in_use, "members of group '" + std::string(request.group) + "' read topic '" +
-                                                 std::string(each.topic) + "'; stop them first"};
+            return explain_static_members(
+                group, {ErrorCode::group_in_use, "members of group '" + std::string(request.group) + "' read topic '" +
+                                                     std::string(each.topic) + "'; stop them first"});
         if (const PartitionId id{topic->topic, each.partition}; group.committed.contains(id)) deleted.insert(id);
     }
     Result<Buffer> deletion = deletion_of(deleted);

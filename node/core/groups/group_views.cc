@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "node/core/access/consumer_protocol.h"
+#include "schema/util/printable.h"
 
 namespace sedge::node {
 namespace {
@@ -103,6 +104,29 @@ ConsumerHeartbeatResponse consumer_assignment(const GroupStore& store, std::stri
         std::ranges::any_of(members.by_id, [](const auto& each) { return !each.second.letting_go.empty(); });
     return {found.epoch, partitions_by_topic(found.assigned), is_rebalancing, std::string(group), std::string(member),
             found.topics};
+}
+
+Status explain_static_members(const ConsumerGroup& group, Status refusal) {
+    std::string_view instance;
+    std::uint32_t session_ms = 0;
+    const auto find_longest_session = [&](const auto& members) {
+        for (const auto& [id, member] : members) {
+            if (member.instance.empty() || member.session_ms <= session_ms) continue;
+            instance = member.instance;
+            session_ms = member.session_ms;
+        }
+    };
+    find_longest_session(group.members.by_id);
+    find_longest_session(group.classic.members);
+    if (instance.empty()) return refusal;
+    const std::string who = "static member '" + printable(instance) + "'";
+    const std::string stays = " stays in the group for " + std::to_string((session_ms + 999) / 1'000) + " s";
+    const auto is_paused = [](const auto& each) { return each.second.is_paused(); };
+    if (group.classic.members.empty() && std::ranges::all_of(group.members.by_id, is_paused))
+        refusal.message = who + " has stopped, but" + stays + "; try again after that time";
+    else
+        refusal.message += "; " + who + stays + " after it has stopped";
+    return refusal;
 }
 
 }  // namespace sedge::node

@@ -10,5 +10,7 @@ DescribeGroupResponse describe_group(const GroupStore& store, const ConsumerGrou
 DescribeMembersResponse describe_members(const GroupStore& store, const GroupMembers& members);
 // The member must exist.
 ConsumerHeartbeatResponse consumer_assignment(const GroupStore& store, std::string_view group, std::string_view member);
+// Corrects a refusal that advises to stop the group's members, since a static member stays after it has stopped.
+Status explain_static_members(const ConsumerGroup& group, Status refusal);
 
 }  // namespace sedge::node

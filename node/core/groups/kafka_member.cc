@@ -34,7 +34,13 @@ Status check_consumer_join(const ConsumerGroup& group, const ConsumerHeartbeatRe
     if (known != nullptr && (!known->kafka || known->instance != request.instance))
         return {ErrorCode::bad_request, "another member of the group has this id"};
     const std::string* holder = group.members.holder_of(request.instance);
-    if (known != nullptr || holder == nullptr || group.members.find(*holder)->is_paused()) return {};
+    if (known != nullptr || holder == nullptr) return {};
+    const GroupMember& predecessor = *group.members.find(*holder);
+    if (predecessor.is_paused()) return {};
+    // A native member does not announce that it stops, so any successor fences it.
+    if (!predecessor.kafka)
+        return std::ranges::count(predecessor.former_ids, request.member) > 0 ? instance_fenced(request.instance)
+                                                                              : Status();
     return {ErrorCode::group_in_use, "another process is instance '" + printable(request.instance) + "' of group '" +
                                          printable(request.group) + "'; stop it, or wait until its session has ended"};
 }

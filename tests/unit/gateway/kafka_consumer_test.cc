@@ -80,6 +80,31 @@ TEST_CASE("A consumer that cannot be served gets the reason, and the node logs i
           KafkaError::unsupported_version);
 }
 
+TEST_CASE("A member whose session will not be renewed is fenced, and its join gets the cause") {
+    const auto error = [](const KafkaCall::Write& write) {
+        KafkaRig rig;
+        const auto node = failing_with(ErrorCode::not_authorized);
+        return error_of(exchange(rig, ApiKey::consumer_group_heartbeat, 1, write, node));
+    };
+    CHECK(error(beat_of(1)) == KafkaError::fenced_member_epoch);
+    CHECK(error(beat_of(0)) == KafkaError::group_authorization_failed);
+    CHECK(error(beat_of(-1)) == KafkaError::group_authorization_failed);
+}
+
+TEST_CASE("The gateway leaves for a consumer whose join lacks a topic's permission") {
+    KafkaRig rig;
+    bool has_left = false;
+    const auto node = [&has_left](const RequestBody& body) -> ResponseBody {
+        const auto& beat = std::get<ConsumerHeartbeatRequest>(body);
+        has_left = beat.leave && beat.will_return && beat.member == "m";
+        if (beat.leave) return ConsumerHeartbeatResponse{};
+        return ErrorResponse{{ErrorCode::not_authorized, "no", ErrorReason::topic_permission}, {}, {}, {}};
+    };
+    CHECK(error_of(exchange(rig, ApiKey::consumer_group_heartbeat, 1, beat_of(0), node)) ==
+          KafkaError::topic_authorization_failed);
+    CHECK(has_left);
+}
+
 TEST_CASE("group.version is advertised only at feature level 4") {
     KafkaRig rig;
     rig.has_level_4 = GENERATE(false, true);

@@ -29,6 +29,22 @@ void refuse_heartbeat(KafkaCall& call, KafkaError error, const std::string& mess
     fail_heartbeat(call, error, message);
 }
 
+// A client reads on after an authorization error, although its session is no longer renewed. A member is therefore
+// fenced: it drops its partitions and joins again, and the join gets the error. The client sends no leave after that,
+// so the gateway does, which frees the partitions or the instance.
+void on_heartbeat_forbidden(KafkaCall& call, const Status& status) {
+    const KafkaFields& fields = call.request();
+    if (fields.number("epoch") > 0) return fail_heartbeat(call, KafkaError::fenced_member_epoch, status.message);
+    if (fields.number("epoch") < 0 || status.reason != ErrorReason::topic_permission || fields.text("member").empty())
+        return fail_heartbeat(call, group_error(status), status.message);
+    const ConsumerHeartbeatRequest leave{
+        .group = fields.text("group"), .member = fields.text("member"), .leave = true, .will_return = true};
+    const auto on_reply = [&call, status](const Reply& /*reply*/) {
+        fail_heartbeat(call, group_error(status), status.message);
+    };
+    call.send(leave, on_reply, call.session().age.stamp_commit(0));
+}
+
 void on_heartbeat_error(KafkaCall& call, const Status& status) {
     const auto refuse = [&](KafkaError error) { refuse_heartbeat(call, error, status.message); };
     switch (status.code) {
@@ -37,6 +53,7 @@ void on_heartbeat_error(KafkaCall& call, const Status& status) {
             return refuse_heartbeat(
                 call, KafkaError::unsupported_version,
                 "group.protocol=consumer needs Sedge 0.4 on every node; upgrade them, or set group.protocol=classic");
+        case ErrorCode::not_authorized: return on_heartbeat_forbidden(call, status);
         case ErrorCode::rebalancing: return refuse(KafkaError::coordinator_load_in_progress);
         case ErrorCode::stale_generation: return refuse(KafkaError::fenced_member_epoch);
         case ErrorCode::group_in_use: return refuse(KafkaError::unreleased_instance_id);

@@ -137,6 +137,35 @@ TEST_CASE("a paused static consumer keeps its partitions for a session") {
     }
 }
 
+TEST_CASE("a consumer takes over a native static member, and a late join takes nothing back") {
+    ConsumerWorld world;
+    GroupHeartbeatRequest native{.group = "g", .member = "n", .topics = TopicList{"t"}, .instance = "press"};
+    GroupHeartbeatRequest waits = native;
+    waits.epoch = world.response_to<GroupHeartbeatResponse>(world.send(native)).epoch;
+    waits.max_wait_ms = 1'000;
+    const auto waiting = world.send(waits);
+    world.beat(consumer_joins("a", {"t"}, "press"));
+    CHECK(world.response_to<ErrorResponse>(waiting).status.code == ErrorCode::fenced);
+    world.fail_over();
+    CHECK(world.error_of(native) == ErrorCode::fenced);
+    CHECK(world.owned_by("a") == 2);
+    native.member = "n2";
+    CHECK(world.error_of(native) == ErrorCode::ok);
+    CHECK(world.error_of(consumer_joins("a", {"t"}, "press")) == ErrorCode::fenced);
+}
+
+TEST_CASE("a seek or a deletion says how long a static member stays") {
+    ConsumerWorld world;
+    const RequestBody request = GENERATE(RequestBody(DeleteGroupRequest{"g"}), RequestBody(consumer_commits({}, 0)),
+                                         RequestBody(DeleteOffsetsRequest{"g", {{"t", {0}}}}));
+    const auto refusal = [&] { return world.response_to<ErrorResponse>(world.send(request)).status.message; };
+    world.beat(consumer_joins("a", {"t"}, "press"));
+    CHECK(
+        refusal().ends_with("stop them first; static member 'press' stays in the group for 10 s after it has stopped"));
+    world.beat(consumer_leaves("a", true));
+    CHECK(refusal().starts_with("static member 'press' has stopped, but stays in the group for 10 s"));
+}
+
 TEST_CASE("the assignor range gives a consumer the same partitions of each topic") {
     ConsumerWorld world;
     ConsumerHeartbeatRequest join = consumer_joins("a", {"t", "u"});
@@ -214,6 +243,28 @@ TEST_CASE("a consumer's stored subscription needs its permissions, at any node")
     }
     CHECK(members(viewer).empty());
     CHECK(outcome(worker, consumer_joins("a", {})) == ErrorCode::ok);
+}
+
+TEST_CASE("a static consumer that has lost a permission learns the remedy, and can pause") {
+    const auto at = GENERATE(range<std::size_t>(0, 3));
+    SecuredMesh mesh(3);
+    mesh.pass(3'000);
+    const Permission group{Operation::read, ResourceKind::group, "g"};
+    mesh.add_user("worker", {group, {Operation::read, ResourceKind::topic, "t*"}});
+    mesh.pass(1'000);
+    const Principal worker = mesh.broker(at).users().find_login("worker")->principal;  // as on the Kafka port
+    const Principal manager = mesh.add_user("manager", {group, {Operation::manage, ResourceKind::group, "g"}});
+    const auto refusal = [&](const Principal& user, const RequestBody& request) {
+        return body_of<ErrorResponse>(mesh.ask_as(user, at, request)).status.message;
+    };
+    const ConsumerHeartbeatRequest join = consumer_joins("a", {"t*x"}, "press");
+    const Told told = body_of<Told>(mesh.ask_as(worker, at, join));
+    CHECK(refusal(manager, repeats(told)).starts_with("this member of group 'g' subscribes to more"));
+    mesh.administer(RemovePermissionRequest{"worker", Operation::read, ResourceKind::topic, "t*"}, at);
+    CHECK(refusal(worker, repeats(told)) == refusal(worker, join));
+    CHECK(refusal(worker, join).ends_with("`sedge acl allow worker read --topic 't*'`"));
+    CHECK(mesh.error(mesh.ask_as(worker, at, consumer_leaves("a", true))) == ErrorCode::ok);
+    CHECK(mesh.error(mesh.ask_as(worker, at, consumer_joins("a2", {}, "press"))) == ErrorCode::ok);
 }
 
 }  // namespace sedge::node::coordinator_test
