@@ -12,7 +12,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     };
     GzipText whole(read, size, false), half(read, size / 2, false);
     const std::string text = whole.read(0, SIZE_MAX);
-    fuzz_require(text.size() == whole.size(), "an archive has as much text as it says");
+    fuzz_require(text.find_last_not_of('\0') + 1 == whole.size(), "an archive has as much text as it says");
     for (const std::size_t offset : {text.size() - text.size() / 8, text.size() / 2, std::size_t{0}})
         fuzz_require(whole.read(offset, 100) == text.substr(offset, 100), "a part is as in the whole");
     if (whole.damage() == Damage::none) fuzz_require(text.starts_with(half.read(0, SIZE_MAX)), "a cut invents no text");

@@ -137,10 +137,10 @@ Status Destination::append(const Track& track, const Lines& lines, const OriginC
     extension.step = CursorStep{source, name, track.id, {}, from, to};
     if (!lines.values.empty()) {
         extension.origin = BatchOrigin{source, name, {lines.generation}, Offset{lines.offset}};
-        extension.lines = ShippedLines{
-            {source_tag(track.id, {}), Epoch{lines.generation}, Offset{lines.offset}, Offset{lines.end.offset()}},
-            lines.delimiter_bytes,
-            repeated_to};
+        extension.lines = ShippedLines{{source_tag(track.id, {}), Epoch{lines.first_generation},
+                                        Offset{lines.offset + lines.shift}, Offset{lines.end.offset() + lines.shift}},
+                                       lines.delimiter_bytes,
+                                       repeated_to};
     }
     ProduceRequest request;
     request.topic = arguments_.topic;

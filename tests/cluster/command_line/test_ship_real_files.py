@@ -9,7 +9,7 @@ import subprocess
 
 import pytest
 
-from harness import wait_until
+from harness import Sedge, wait_until
 from shipping import Log, Ship
 
 
@@ -200,3 +200,36 @@ def test_a_trimmed_log_of_equal_lines_is_reported(ship):
     ship.log.rotated("new").write_bytes(b"ping failed\n" * 50)
     ship.log.rotated("new").rename(ship.log.path)
     wait_until(lambda: ship.sedge.advice("copy_gap"), "health shows the doubt")
+
+
+@pytest.mark.parametrize("loss", ["deleted", "cut"])
+def test_a_file_with_a_wrong_date_hides_no_loss(ship, tmp_path, loss):
+    ship.log.path = tmp_path / "2*.log"
+    (tmp_path / "2026-03-01.log").write_bytes(lines(0, 50))
+    (tmp_path / "2036-01-01.log").write_bytes(lines(50, 100))
+    ship.once()
+    (tmp_path / "2026-03-01.log").unlink()
+    if loss == "deleted":
+        (tmp_path / "2026-03-04.log").write_bytes(lines(200, 250))
+    else:
+        (tmp_path / "2026-03-01.log.gz").write_bytes(gzip.compress(lines(0, 50) + lines(100, 400))[:150])
+    assert ship.once(ok=False).returncode == 5
+
+
+def test_a_hub_knows_the_lines_of_a_trimmed_file_after_a_restore(ship, new_node, tmp_path):
+    hub = new_node("hub").start()
+    Sedge(hub).run("topic", "create", "logs")
+    ship.sedge.run("link", "create", "hub", "--remote", hub.address, "--push", "logs")
+
+    def keep_and_ship(first, end):
+        ship.log.path.write_bytes(lines(first, end))
+        ship.once()
+        assert Sedge(hub).run("consume", "logs", "-n", end).stdout == lines(0, end)
+
+    keep_and_ship(0, 100)
+    ship.sedge.run("backup", tmp_path / "backup")
+    keep_and_ship(0, 130)
+    keep_and_ship(20, 140)
+    ship.sedge.run("topic", "delete", "logs")
+    ship.sedge.run("restore", tmp_path / "backup")
+    keep_and_ship(20, 150)

@@ -66,7 +66,7 @@ void LineLedger::report(const std::string& /*path*/, const cli::ship::Loss& loss
 void LineLedger::note(const cli::ship::Note& note) {
     using Kind = cli::ship::Note::Kind;
     if (note.kind == Kind::same_lines) may_repeat_end_ = written_;
-    if (note.kind == Kind::uncertain_order || note.kind == Kind::copy) may_swap_end_ = written_;
+    if (is_order_obscured_ && (note.kind == Kind::uncertain_order || note.kind == Kind::copy)) may_swap_end_ = written_;
 }
 
 void LineLedger::check(const std::vector<StoredLine>& topic) const {

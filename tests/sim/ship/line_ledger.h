@@ -37,6 +37,8 @@ class LineLedger final : public cli::ship::Reporter {
     void on_disguised(const Numbers& numbers);
     // A copy with these lines stands in for its original. If it has all that `ship` knows, later lines leave no trace.
     void on_impersonated(const Numbers& numbers);
+    // Until then the names give the order, whatever `ship` notes.
+    void on_order_obscured() { is_order_obscured_ = true; }
     void on_torn() { ++torn_; }
 
     void report(const std::string& path, const cli::ship::Loss& loss) override;
@@ -55,6 +57,7 @@ class LineLedger final : public cli::ship::Reporter {
 
     std::vector<Line> lines_;
     std::size_t written_ = 0, known_end_ = 0, torn_ = 0;
+    bool is_order_obscured_ = false;
     // A report excuses only lines that were written before it.
     std::size_t may_lack_end_ = 0, may_repeat_end_ = 0, may_swap_end_ = 0;
 };

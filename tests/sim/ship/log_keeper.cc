@@ -202,6 +202,7 @@ void LogKeeper::compress(std::size_t index) {
 }
 
 bool LogKeeper::set_clock_back() {
+    if (habits_.rotation >= Rotation::counting_up) ledger_.on_order_obscured();
     if (habits_.rotation == Rotation::dated_name) {
         if (!rotate()) return false;
         steps_.front() = [this, rename = steps_.front()] {

@@ -58,6 +58,7 @@ class ShipRun final : private Reporter {
 
     void run() {
         mark(habits_.is_attended ? "attended seeds" : "rough seeds");
+        if (!habits_.is_attended) ledger_.on_order_obscured();
         if (habits_.reserves_space) mark("reserved files");
         keeper_.write(2);
         catch_up();

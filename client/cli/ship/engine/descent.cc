@@ -81,7 +81,7 @@ class DescentSearch {
             }
         }
         // A damaged archive may end within its first line.
-        if (relative.overlap.lines != 0 || (!candidate_.is_live() && file_.begins_like(generation.head)))
+        if (relative.overlap.lines != 0 || (candidate_.is_damaged() && file_.begins_like(generation.head)))
             relatives_.push_back(relative);
     }
 
@@ -136,7 +136,8 @@ class DescentSearch {
     // The writer has gone on between the copy and the truncation of the original, or an archive has lost its end.
     Descent of_partial_copy(const Generation& parent, bool is_certain) const {
         Descent descent{{parent.number, 0, 0, file_.size()}, is_certain};
-        descent.explains_end = is_certain && parent.inode == 0 && parent.is_end_unknown && !candidate_.is_damaged();
+        descent.explains_end = is_certain && parent.inode == 0 && parent.is_end_unknown && !candidate_.is_damaged() &&
+                               !is_backup_suffix(candidate_.listed.suffix);
         if (descent.explains_end) descent.note = {Note::Kind::copy_truncate, survey_.track.path};
         return descent;
     }

@@ -157,7 +157,12 @@ Result<FollowedPath::Next> FollowedPath::read_from(Generation& generation, std::
         track_.may_have_gap = true;
         return Next{.is_delayed = true};
     }
-    Lines lines = read_lines(*file, position, generation.seen.offset(), options_.delimiter, limits);
+    const FirstPlace first = first_place_of(track_, generation, position);
+    ReadLimits narrowed = limits;
+    narrowed.text_bytes = to_size(first.bytes);
+    Lines lines = read_lines(*file, position, generation.seen.offset(), options_.delimiter, narrowed);
+    lines.first_generation = first.generation;
+    lines.shift = first.shift;
     lines.generation = generation.number;
     if (!is_intact(generation, *file) || (file->damage() == Damage::cut) != generation.is_cut ||
         !file->failure().ok()) {

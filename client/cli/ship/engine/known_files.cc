@@ -61,7 +61,9 @@ class KnownFiles {
             !candidate.is_live() && !track_.copies.empty() && candidate.file->size() > generation.seen.offset();
         const std::uint32_t original = may_be_copy ? known_original(track_, *candidate.file) : 0;
         if (original != 0 && original != generation.number) return false;
-        const bool holds_it = (!candidate.is_damaged() || generation.is_cut) &&
+        const bool is_as_in_version_1 =
+            generation.sketch == Sketch{} && generation.packed_bytes == candidate.listed.facts.bytes;
+        const bool holds_it = (!candidate.is_damaged() || generation.is_cut || is_as_in_version_1) &&
                               is_intact(generation, *candidate.file) && has_its_middle(generation, candidate);
         candidate.file->rest();
         return holds_it;
@@ -132,8 +134,8 @@ class KnownFiles {
             const bool is_renamed = each->listed.match != generation.match;
             if (!(each->is_rotated() || is_renamed) || !fits(generation, *each)) continue;
             if (is_renamed && !may_be_renamed(generation, *each)) continue;
-            if (generation.place == Where::rotated && each->listed.suffix == ".old" && !each->file->is_packed() &&
-                each->listed.facts.modified_ns != generation.modified_ns)
+            if ((generation.place == Where::rotated || !generation.may_grow) && each->listed.suffix == ".old" &&
+                !each->file->is_packed() && each->listed.facts.modified_ns != generation.modified_ns)
                 continue;  // a snapshot, which becomes its heir
             if (!generation.may_grow && is_commonplace(generation) && !is_in_sequence(generation, *each)) continue;
             if (!generation.may_grow && each->listed.facts.modified_ns == generation.modified_ns) return each;

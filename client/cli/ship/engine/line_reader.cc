@@ -32,7 +32,8 @@ Lines read_lines(LogFile& file, std::uint64_t offset, std::uint64_t end, std::st
     Lines lines{.offset = offset};
     std::size_t at = 0;
     for (std::size_t stop = text.find(delimiter); stop != std::string::npos; stop = text.find(delimiter, at)) {
-        const bool is_full = stop + (lines.values.size() + 1) * limits.bytes_per_record > limits.batch_bytes;
+        const bool is_full = stop >= limits.text_bytes ||
+                             stop + (lines.values.size() + 1) * limits.bytes_per_record > limits.batch_bytes;
         if (at > 0 && (is_full || (!file.are_zeros_text() && text[at] == '\0'))) break;
         lines.delimiter_bytes = static_cast<std::uint32_t>(delimiter.size());
         lines.values.push_back(text.substr(at, stop - at));

@@ -8,9 +8,10 @@
 namespace sedge::cli::ship {
 
 struct ReadLimits {
-    std::size_t line_bytes = 0;        // a longer line is read in pieces
-    std::size_t batch_bytes = 0;       // exceeded only by a single line
-    std::size_t bytes_per_record = 0;  // besides its line
+    std::size_t line_bytes = 0;         // a longer line is read in pieces
+    std::size_t batch_bytes = 0;        // exceeded only by a single line
+    std::size_t bytes_per_record = 0;   // besides its line
+    std::size_t text_bytes = SIZE_MAX;  // exceeded only by a single line
 };
 
 struct Lines {
@@ -28,6 +29,9 @@ struct Lines {
     std::vector<std::string> values{};
     Ending ending = Ending::delimiter;
     std::uint32_t delimiter_bytes = 0;  // behind each value
+    // Where they first stood. A hub knows them by that, from whichever heir they are read.
+    std::uint32_t first_generation = 0;
+    std::uint64_t shift = 0;
 };
 
 // Skips zeros at `offset`. The values are contiguous, so that their lengths tell their places.

@@ -76,13 +76,17 @@ class NewFiles {
 
     void note_damage(const Candidate& candidate, bool is_known) {
         survey_.notes.push_back({Note::Kind::bad_file, candidate.listed.path, 0, candidate.cause});
+        // The logger of a pattern may have returned to any file.
+        if (track_.is_pattern && survey_.was_away) is_known = false;
         if (!is_known && !survey_.is_unrotated && !is_history(candidate) && !is_of_known_generation(candidate))
             track_.may_have_gap = true;
     }
 
     bool is_history(const Candidate& candidate) const {
         const BadFile* known = known_bad_file(candidate);
-        return !candidate.is_live() && (!track_.has_looked || (known != nullptr && known->is_history));
+        const bool is_packed_match = track_.is_pattern && candidate.file && candidate.listed.suffix.empty();
+        return !candidate.is_live() && !is_packed_match &&
+               (!track_.has_looked || (known != nullptr && known->is_history));
     }
 
     bool add_generations(const std::vector<Candidate*>& fresh) {
@@ -130,7 +134,10 @@ class NewFiles {
         candidate.generation = added.number;
         survey_.open[added.number] = candidate.file;
 
-        if (candidate.is_damaged()) note_damage(candidate, descent.is_identified);
+        if (candidate.is_damaged()) {
+            note_damage(candidate, descent.is_identified);
+            if (!is_history(candidate) && added.seen.offset() > added.inherited.to) track_.may_have_gap = true;
+        }
         if (descent.note) survey_.notes.push_back(*descent.note);
         if (descent.may_skip) track_.may_have_gap = true;
         if (descent.may_repeat) track_.may_repeat = true;

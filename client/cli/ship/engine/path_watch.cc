@@ -12,6 +12,17 @@ constexpr int kLookAttempts = 5;
 constexpr std::uint64_t kAwayMs = 60'000;
 constexpr std::uint64_t kThoroughLookMs = 60'000;  // some changes leave a file's size and time as they were
 
+std::uint64_t start_of_last_line(LogFile& file, std::uint64_t end, std::string_view delimiter) {
+    for (std::uint64_t from = end; from > 0;) {
+        from -= std::min<std::uint64_t>(from, limits::kDefaultBatchBytes);
+        const std::size_t last =
+            file.read(from, std::min(to_size(end - from), limits::kDefaultBatchBytes + delimiter.size()))
+                .rfind(delimiter);
+        if (last != std::string::npos) return from + last + delimiter.size();
+    }
+    return 0;
+}
+
 bool raises_doubt(const Track& before, const Survey& survey) {
     const auto is_guess = [](const Note& each) {
         return each.kind == Note::Kind::same_lines || each.kind == Note::Kind::older_copy ||
@@ -126,7 +137,8 @@ Result<Survey> PathWatch::try_survey(bool was_away) {
     for (const Candidate& each : survey.candidates) {
         const bool is_new =
             each.file && each.is_rotated() && (each.generation == 0 || each.generation > track_.last_generation);
-        if (is_new && (!survey.vanished.empty() || each.is_damaged()) && each.file->may_have_changed())
+        if (is_new && (!survey.vanished.empty() || each.is_damaged() || each.file->size() == 0) &&
+            each.file->may_have_changed())
             return disturbed;
         const Generation* generation = each.is_live() ? survey.track.find(each.generation) : nullptr;
         if (generation != nullptr && generation->may_grow && !is_intact(*generation, *each.file)) return disturbed;
@@ -175,10 +187,7 @@ void PathWatch::skip_present_lines(Survey& survey) const {
     for (Generation& each : survey.track.generations) {
         each.base = each.seen;
         if (each.number != survey.track.current || each.place != Generation::Place::live) continue;
-        const std::size_t bytes = std::min(to_size(each.seen.offset()), limits::kDefaultBatchBytes);
-        const std::uint64_t from = each.seen.offset() - bytes;
-        const std::size_t last = survey.open.at(each.number)->read(from, bytes).rfind(options_.delimiter);
-        each.base = Mark::of(last == std::string::npos ? from : from + last + options_.delimiter.size());
+        each.base = Mark::of(start_of_last_line(*survey.open.at(each.number), each.seen.offset(), options_.delimiter));
     }
 }
 

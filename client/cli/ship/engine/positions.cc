@@ -82,6 +82,17 @@ bool has_heir_of_its_end(const Track& track, const Generation& generation) {
     });
 }
 
+FirstPlace first_place_of(const Track& track, const Generation& generation, std::uint64_t offset) {
+    FirstPlace place{generation.number};
+    for (const Generation* each = &generation; each != nullptr; each = track.find(place.generation)) {
+        const Inheritance& shared = each->inherited;
+        const std::uint64_t at = offset + place.shift;
+        if (at < shared.from || at >= shared.to) break;
+        place = {shared.parent, place.shift + shared.shift, std::min(place.bytes, shared.to - at)};
+    }
+    return place;
+}
+
 std::uint32_t generation_at(const Track& track, const OriginCursor& cursor) {
     const auto run = std::ranges::find(track.runs, cursor.last_epoch.value, &Run::epoch);
     return run == track.runs.end() ? 0 : run->generation;

@@ -109,9 +109,10 @@ bool Shipper::add_run_for(const Lines& lines) {
 }
 
 Status Shipper::send(const Lines& lines, std::uint64_t now_ms) {
-    const auto repeated = repeated_.find(lines.generation);
+    const auto repeated = repeated_.find(lines.first_generation);
     const Offset repeated_to = repeated == repeated_.end() ? Offset{} : repeated->second;
-    known_[lines.generation] = std::max(known_[lines.generation], Offset{lines.end.offset()});
+    Offset& known = known_[lines.first_generation];
+    known = std::max(known, Offset{lines.end.offset() + lines.shift});
     if (known_.size() > kMaxRuns) known_.erase(known_.begin());
     if (Status status = move_cursor(lines, repeated_to); !status.ok()) return status;
     around_.store.on_stored(track_, lines.end.offset() - lines.offset, lines.end.offset(), now_ms);

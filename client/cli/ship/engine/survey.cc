@@ -6,6 +6,7 @@
 #include "client/cli/ship/engine/copies.h"
 #include "client/cli/ship/engine/known_files.h"
 #include "client/cli/ship/engine/new_files.h"
+#include "client/cli/ship/files/names.h"
 
 namespace sedge::cli::ship {
 namespace {
@@ -33,9 +34,28 @@ bool is_of_known_generation(const Survey& survey, const Candidate& candidate, st
     return original != 0 && original <= last_known;
 }
 
+// A file with a wrong date may outlive its successors, so only a new file's neighbour by name counts.
+bool has_lost_a_neighbour(const Survey& survey, std::uint32_t last_known) {
+    const auto& all = survey.track.generations;
+    return std::ranges::any_of(all, [&](const Generation& added) {
+        if (added.number <= last_known) return false;
+        const Generation* neighbour = nullptr;
+        for (const Generation& each : all) {
+            if (each.number <= last_known && !sorts_before(added.match, each.match) &&
+                (neighbour == nullptr || !sorts_before(each.match, neighbour->match)))
+                neighbour = &each;
+        }
+        return neighbour != nullptr && survey.vanished.contains(neighbour->number) &&
+               std::ranges::none_of(survey.candidates,
+                                    [&](const Candidate& each) { return each.listed.match == neighbour->match; });
+    });
+}
+
 // Rotation deletes the oldest file first. So no file has come and gone unseen while a known one is left.
 bool may_have_passed_unseen(const Survey& survey, std::uint32_t last_known) {
     const Track& track = survey.track;
+    if (track.is_pattern && survey.was_away && !survey.vanished.empty() && has_lost_a_neighbour(survey, last_known))
+        return true;
     if (survey.is_unrotated || (!survey.was_away && survey.vanished.empty()) || has_kept_empty_file(survey))
         return false;
     std::size_t new_files = 0;
@@ -176,9 +196,9 @@ bool run_survey(Survey& survey) {
             each.zeros_at = 0;
             track.may_have_gap = true;  // lines have arrived in a place that was skipped
         }
+        const bool had_own_lines = !each.sketch.lines.empty() && each.sketch.lines.back().end > each.inherited.to;
         if (!measure(each, file, survey.delimiter)) return false;
-        const std::uint64_t earlier_end = earlier_ends.at(each.number);
-        if (each.inherited.to == earlier_end && each.seen.offset() > earlier_end) inherit_more(survey, each, file);
+        if (!had_own_lines && each.seen.offset() > earlier_ends.at(each.number)) inherit_more(survey, each, file);
     }
     if (!add_new_files(survey)) return false;
     if (may_have_passed_unseen(survey, last_known)) track.may_have_gap = true;

@@ -49,12 +49,11 @@ void order_by_date(Files& files, const ListedFile* anchor, FileOrder& order) {
     };
     const bool do_names_tell = std::ranges::adjacent_find(files, is_unsortable) == files.end() &&
                                (anchor == nullptr || !is_unsortable(anchor, files.front()));
-    order.is_certain = std::ranges::is_sorted(files, {}, time_of) && do_names_tell;
     if (!do_names_tell) std::ranges::stable_sort(files, {}, time_of);
     const auto next = std::ranges::find_if_not(files, [&](const ListedFile* each) {
         return anchor != nullptr && (do_names_tell ? is_named_before(each, anchor) : time_of(each) < time_of(anchor));
     });
-    order.is_certain = files.size() == 1 || (order.is_certain && anchor != nullptr && next == files.begin());
+    order.is_certain = files.size() == 1;  // the names come from a clock too
     std::ranges::rotate(files, next);
 }
 

@@ -79,10 +79,11 @@ std::uint64_t GzipText::start_of_zeros() const {
 }
 
 std::string GzipText::read(std::uint64_t offset, std::size_t bytes) {
-    if (offset >= size_) return {};
-    bytes = std::min(bytes, to_size(size_ - offset));
+    if (offset >= unpacked_bytes_) return {};
+    bytes = std::min(bytes, to_size(unpacked_bytes_ - offset));
     if (offset + bytes <= head_.size()) return head_.substr(to_size(offset), bytes);
-    if (size_ - offset <= tail_.size()) return tail_.substr(tail_.size() - to_size(size_ - offset), bytes);
+    if (offset + bytes <= size_ && size_ - offset <= tail_.size())
+        return tail_.substr(tail_.size() - to_size(size_ - offset), bytes);
     std::string text = unpack(offset, bytes);
     if (text.size() < bytes) damage_ = Damage::corrupt;  // it was longer when it was measured
     return text;
