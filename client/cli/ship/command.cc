@@ -83,8 +83,13 @@ std::set<std::string> as_known(const State& state, const std::set<std::string>& 
 }
 
 // The files of a pattern share one key and one order. A pattern that the state knows goes on, whatever has joined it.
-std::string check_new_pattern(const State& state, const std::string& pattern) {
+std::string check_new_pattern(const State& state, const std::string& pattern, const std::string& from) {
     if (!is_pattern(pattern) || std::ranges::count(state.tracks, pattern, &Track::path) != 0) return {};
+    for (const Track& each : state.tracks) {
+        if (from != "end" && !each.runs.empty() && matches_pattern(pattern, each.path))
+            return "'" + pattern + "' would ship " + each.path +
+                   " again; ship the present files by name with -e, and then give the pattern with --from end";
+    }
     std::string plain = pattern;
     std::erase(plain, '*');
     if (std::error_code error; std::filesystem::is_regular_file(plain, error))
@@ -111,6 +116,8 @@ Track& track_of(State& state, const std::string& path, const std::string& from) 
     const auto known = std::ranges::find(state.tracks, path, &Track::path);
     if (known != state.tracks.end()) return *known;
     complain("note: " + path + " is new to the state file, and is shipped from its " + from);
+    if (!is_pattern(path) && matches_pattern("*20[0-9][0-9]*[01][0-9]*[0-3][0-9]*", name_of(path)))
+        complain("note: " + path + " has a date in its name; to follow later files too, give a pattern in quotes");
     Track& track = state.tracks.emplace_back(Track{path});
     track.is_pattern = is_pattern(path);
     std::random_device random;
@@ -142,7 +149,7 @@ int ship_files(const Context& context, const ShipArguments& arguments) {
     StateStore store(std::move(*state), [&file](ByteView bytes) { return file.replace_with(bytes); });
     std::vector<Track*> tracks;
     for (const std::string& path : as_known(store.state(), paths)) {
-        if (const std::string wrong = check_new_pattern(store.state(), path); !wrong.empty())
+        if (const std::string wrong = check_new_pattern(store.state(), path, arguments.from); !wrong.empty())
             return refuse_usage(wrong);
         tracks.push_back(&track_of(store.state(), path, arguments.from));
     }

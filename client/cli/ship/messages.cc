@@ -41,6 +41,9 @@ std::string words_of(const Note& note) {
         case Note::Kind::pieces:
             return "note: a line of " + note.file + " exceeds the topic's max_batch_bytes, and is stored in pieces";
         case Note::Kind::carriage_returns: return file + " has no complete line; if its lines end in \\r, use -D '\\r'";
+        case Note::Kind::history:
+            return file +
+                   " has rotated files from before this state file, which are skipped; `sedge produce` can send them";
         case Note::Kind::topic_went_back: break;
     }
     return "the topic was replaced or has lost records; shipping again what it lacks of " + note.file +

@@ -2,6 +2,7 @@
 
 import gzip
 import json
+import lzma
 import mmap
 import os
 import shutil
@@ -233,3 +234,15 @@ def test_a_hub_knows_the_lines_of_a_trimmed_file_after_a_restore(ship, new_node,
     ship.sedge.run("topic", "delete", "logs")
     ship.sedge.run("restore", tmp_path / "backup")
     keep_and_ship(20, 150)
+
+
+@pytest.mark.parametrize("names", [("2", None), ("20260301", "20260302.xz")])
+def test_a_rotated_file_that_is_missing_in_the_middle(ship, names):
+    ship.log.write(lines(0, 10))
+    ship.once()
+    ship.log.path.rename(ship.log.rotated(names[0]))
+    if names[1]:
+        ship.log.rotated(names[1]).write_bytes(lzma.compress(lines(10, 20)))
+    ship.log.write(lines(20, 30))
+    assert ship.once(ok=False).returncode == 5
+    ship.once()

@@ -30,6 +30,7 @@ struct Note {
         zeros,            // at the offset `bytes`
         uncertain_order,  // of several new files
         pieces,           // a line is too long for one record
+        history,          // it has rotated files at the first look
         carriage_returns,
         topic_went_back,
     };

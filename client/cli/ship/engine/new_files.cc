@@ -104,7 +104,8 @@ class NewFiles {
         if (others.empty()) return true;
         if ((!order.is_certain || survey_.is_unrotated) && track_.has_looked)
             survey_.notes.push_back({Note::Kind::uncertain_order, track_.path});
-        if (survey_.was_away && !survey_.is_unrotated && has_missing_number(order)) track_.may_have_gap = true;
+        if (survey_.was_away && !survey_.is_unrotated && (has_missing_number(order) || lacks_newest_number()))
+            track_.may_have_gap = true;
         return std::ranges::all_of(order.oldest_first, [&](std::size_t index) {
             auto& [candidate, descent] = others[index];
             // It may descend from a file that is new too.
@@ -112,6 +113,17 @@ class NewFiles {
                 descent = find_descent(survey_, *candidate);
             return add_generation(*candidate, descent, false);
         });
+    }
+
+    // NAME.2 was written after the last look, and there is no NAME.1 between it and the path's file.
+    bool lacks_newest_number() const {
+        const auto count = [](const Candidate& each) {
+            return rotation_count(each.listed.suffix).value_or(UINT64_MAX);
+        };
+        const Candidate& lowest = *std::ranges::min_element(survey_.candidates, {}, count);
+        const Generation* current = track_.find(track_.current);
+        return count(lowest) == 2 && current != nullptr &&
+               (lowest.generation == 0 || lowest.generation == current->number);
     }
 
     // Empty files and copies have numbers too.
@@ -130,7 +142,10 @@ class NewFiles {
         added.match = candidate.listed.match;
         added.may_grow = !is_history(candidate);
         if (!measure(added, *candidate.file, survey_.delimiter)) return false;
-        if (is_history(candidate)) added.base = added.seen;
+        if (is_history(candidate)) {
+            added.base = added.seen;
+            survey_.notes.push_back({Note::Kind::history, track_.path});
+        }
         candidate.generation = added.number;
         survey_.open[added.number] = candidate.file;
 

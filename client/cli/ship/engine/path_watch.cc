@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "client/cli/ship/files/names.h"
 #include "schema/limits.h"
 #include "schema/util/to_size.h"
 
@@ -130,6 +131,7 @@ Result<Survey> PathWatch::try_survey(bool was_away) {
     if (const Status failure = drop_failed_files(); !failure.ok()) return Status{ErrorCode::busy, failure.message};
     if (!is_whole) return disturbed;
     if (has_same_layout(track_, survey.track)) return survey;
+    if (was_away && has_unseen_foreign_archive(survey)) survey.track.may_have_gap = true;
     folders_.expire();
     const auto again = list();
     if (!again.ok() || again->files != listing_.files) return disturbed;
@@ -169,6 +171,15 @@ Result<Candidate> PathWatch::open_candidate(const ListedFile& listed) {
     if (is_the_path) unreadable_.erase(inode);
     if (is_the_path || failure.code == ErrorCode::busy) return failure;
     return Candidate{listed, nullptr, failure.message};
+}
+
+// Its date is later than that of the file in which the last look ended.
+bool PathWatch::has_unseen_foreign_archive(const Survey& survey) const {
+    const auto last = std::ranges::find(survey.candidates, track_.current, &Candidate::generation);
+    const std::string& archive = listing_.foreign_archive;
+    return track_.current != survey.track.current && last != survey.candidates.end() &&
+           !rotation_count(last->listed.suffix) && !archive.starts_with(last->listed.path) &&
+           sorts_before(last->listed.path, archive);
 }
 
 Status PathWatch::drop_failed_files() {

@@ -38,6 +38,7 @@ class PathWatch {
     Result<Survey> try_survey(bool was_away);
     Result<Listing> list();
     Result<Candidate> open_candidate(const ListedFile& listed);
+    bool has_unseen_foreign_archive(const Survey& survey) const;
     Status drop_failed_files();
     void skip_present_lines(Survey& survey) const;
     void limit_held_files();

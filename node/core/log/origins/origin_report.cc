@@ -81,8 +81,7 @@ std::string gap_problem_text(const std::vector<OriginInfo>& gaps) {
     if (first.mesh_id.starts_with(kShippedSourcePrefix))
         return "lines of the file '" + first.topic + "'" + others +
                " have or may have left the disk before `sedge ship` stored them, cannot be read, or may be stored "
-               "twice. Its messages "
-               "say which; against losses, keep more rotated files";
+               "twice. Its messages say which; against losses, keep more rotated files";
     return "partition " + std::to_string(first.partition.value) + " of topic '" + first.topic + "' in mesh " +
            first.mesh_id + others + " dropped records before its link had copied them, " +
            std::to_string(first.cursor.missed) +
