@@ -193,6 +193,7 @@ Result<Layout> find_layout(std::string_view text, std::optional<char> separator,
     }
     if (!separator && is_one_column(best)) best = sample_of(text, kNoSeparator, first_line);
     if (best.rows.empty()) return Layout{best.separator, best.broken > 0 ? first_line : 0};
+    if (header_line > 1U) notes.push_back("the header begins with " + quoted_cell(best.rows.front().cells.front()));
     if (header_line) return Layout{best.separator, best.rows.front().line};
 
     const Row& header = header_of(best);
@@ -202,7 +203,9 @@ Result<Layout> find_layout(std::string_view text, std::optional<char> separator,
     if (best.separator == kNoSeparator && header.cells.front().find_first_of(" :") != std::string::npos)
         notes.push_back("its only column is " + quoted_cell(header.cells.front()) + "; for more, give --separator");
     if (&header != &best.rows.front())
-        notes.push_back("the header is line " + std::to_string(header.line) + ", and the lines above it are skipped");
+        notes.push_back("the header is line " + std::to_string(header.line) +
+                        ", and the lines above it are skipped; if " + quoted_cell(header.cells.front()) +
+                        " is no column, give --header-line");
     return Layout{best.separator, header.line};
 }
 

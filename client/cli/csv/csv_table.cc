@@ -46,7 +46,7 @@ Result<Table> Table::open(std::string bytes, const TableOptions& options, Notes&
     if (!layout.ok()) return layout.status();
     if (layout->header_line == 0) return Status{ErrorCode::bad_request, "it has no header row"};
     Table table(std::move(*text), *layout, options.footer_lines);
-    if (Status status = table.read_header(options.data_line); !status.ok()) return status;
+    if (Status status = table.read_header(options.data_line, notes); !status.ok()) return status;
     const auto surveys = table.survey_rows();
     if (!surveys.ok()) return surveys.status();
     Status status = table.name_columns(*surveys, notes);
@@ -67,11 +67,20 @@ Status Table::with_footer_advice(const Row& row, Status failure) const {
     return failure;
 }
 
-Status Table::read_header(std::optional<std::uint64_t> data_line) {
+Status Table::read_header(std::optional<std::uint64_t> data_line, Notes& notes) {
     reader_.skip_to_line(layout_.header_line);
     const Result<bool> has_row = reader_.next(header_);
     if (!has_row.ok()) return has_row.status();
     if (data_line && *data_line <= header_.line) return error_at(header_.line, "--data-line must be below this header");
+    // One number serves all files of a command, and not each may have the row that it was meant for.
+    RowReader skipped = reader_;
+    for (Row row; data_line;) {
+        const auto is_read = skipped.next(row);
+        if (!is_read.ok() || !*is_read || row.line >= *data_line) break;
+        if (std::ranges::none_of(row.cells, is_number_or_date)) continue;
+        notes.push_back("--data-line skips line " + std::to_string(row.line) + ", which looks like a record");
+        break;
+    }
     reader_.skip_to_line(data_line.value_or(0));
     return {};
 }

@@ -53,7 +53,7 @@ class Table {
     Table(std::string text, const Layout& layout, std::uint64_t footer_lines);
     Status with_footer_advice(const Row& row, Status failure) const;
     std::string header_in_words() const;
-    Status read_header(std::optional<std::uint64_t> data_line);
+    Status read_header(std::optional<std::uint64_t> data_line, Notes& notes);
     Result<bool> next_row(RowReader& reader, Row& row) const;
     Result<std::vector<ColumnSurvey>> survey_rows();
     Status name_columns(const std::vector<ColumnSurvey>& surveys, Notes& notes);

@@ -179,3 +179,9 @@ def test_a_group_gets_a_header_in_every_run_and_each_record_once(sedge):
     store(sedge, b"a", b"b")
     assert [row[5] for row in table(sedge, "-g", "g")] == ["value", "a", "b"]
     assert len(table(sedge, "-g", "g")) == 1
+
+
+def test_a_record_above_the_data_line_is_named(node):
+    Sedge(node).run("topic", "create", "skipped")
+    done = Sedge(node).run("produce", "skipped", "--input", "csv", "--data-line", 3, stdin=b"a,b\n1,2\n3,4\n")
+    assert b"skips line 2" in done.stderr
