@@ -4,16 +4,12 @@
 
 #include <algorithm>
 #include <csignal>
-#include <filesystem>
-#include <random>
 #include <set>
 
 #include "client/cli/command_builder.h"
 #include "client/cli/output/complaint.h"
 #include "client/cli/parse.h"
-#include "client/cli/ship/disk.h"
-#include "client/cli/ship/files/listing.h"
-#include "client/cli/ship/files/names.h"
+#include "client/cli/ship/named_paths.h"
 #include "client/cli/ship/ship_loop.h"
 #include "client/cli/ship/state_file.h"
 #include "client/cli/stop_signal.h"
@@ -31,18 +27,6 @@ constexpr const char* kShipNotes =
     "For files that are named by date, give a pattern in quotes, such as 'app-*.log'. "
     "A reported loss or doubt makes the exit code 5.";
 
-std::string full_path(const std::string& path) {
-    std::error_code error;
-    return std::filesystem::absolute(path, error).lexically_normal();
-}
-
-bool is_pattern(const std::string& path) { return has_wildcards(path) && ::access(path.c_str(), F_OK) != 0; }
-
-bool is_file_of(const std::string& path, const std::string& other) {
-    return is_pattern(path) ? matches_pattern(path, other) || unrotated_name(path, other)
-                            : rotation_suffix(path, other).has_value();
-}
-
 std::string check_arguments(const ShipArguments& arguments, const std::set<std::string>& paths) {
     if (arguments.delimiter.empty()) return "-D needs a delimiter, for example -D '\\r\\n'";
     const std::size_t most_headers = limits::kMaxRecordHeaders - (std::ranges::any_of(paths, is_pattern) ? 2 : 1);
@@ -53,76 +37,8 @@ std::string check_arguments(const ShipArguments& arguments, const std::set<std::
     if (paths.size() > kMaxPaths) return "one `sedge ship` follows at most " + std::to_string(kMaxPaths) + " files";
     for (const std::string& file : arguments.files)
         if (file.empty() || file == "-") return "name a file; standard input goes to `sedge produce`";
-    const std::string state = full_path(arguments.state);
-    for (const std::string& path : paths) {
-        if (path == state || path == state + ".spare" || is_file_of(path, state) || is_file_of(path, state + ".spare"))
-            return "the state file would be shipped as " + path;
-        for (const std::string& other : paths) {
-            if (other != path && is_file_of(path, other))
-                return other + (is_pattern(path) ? " matches " : " is a rotated file of ") + path +
-                       "; name only the latter";
-        }
-    }
+    if (std::string wrong = check_paths(paths, full_path(arguments.state)); !wrong.empty()) return wrong;
     return check_topic_name(arguments.topic).message;
-}
-
-// A path that reaches a known file through a linked directory is the same path. Two arguments may then become one.
-std::set<std::string> as_known(const State& state, const std::set<std::string>& paths) {
-    std::set<std::string> known;
-    for (const std::filesystem::path path : paths) {
-        const auto is_alias = [&](const std::filesystem::path& other) {
-            std::error_code error;
-            return other.filename() == path.filename() &&
-                   std::filesystem::equivalent(other.parent_path(), path.parent_path(), error);
-        };
-        const auto track = std::ranges::find_if(state.tracks, is_alias, &Track::path);
-        if (std::ranges::none_of(known, is_alias))
-            known.insert(track != state.tracks.end() ? track->path : path.string());
-    }
-    return known;
-}
-
-// The files of a pattern share one key and one order. A pattern that the state knows goes on, whatever has joined it.
-std::string check_new_pattern(const State& state, const std::string& pattern, const std::string& from) {
-    if (!is_pattern(pattern) || std::ranges::count(state.tracks, pattern, &Track::path) != 0) return {};
-    for (const Track& each : state.tracks) {
-        if (from != "end" && !each.runs.empty() && matches_pattern(pattern, each.path))
-            return "'" + pattern + "' would ship " + each.path +
-                   " again; ship the present files by name with -e, and then give the pattern with --from end";
-    }
-    std::string plain = pattern;
-    std::erase(plain, '*');
-    if (std::error_code error; std::filesystem::is_regular_file(plain, error))
-        return "'" + pattern + "' is a pattern; name only " + plain + ", whose rotated files are found beside it";
-    Disk disk;
-    Folders folders(disk);
-    const auto listing = list_files(folders, pattern, true, {});
-    if (!listing.ok()) return {};
-    std::vector<ListedFile> files = listing->files;
-    std::erase_if(files, [](const ListedFile& each) { return each.facts.inode == 0; });
-    if (files.empty()) complain("note: no file matches " + pattern + " yet");
-    for (const ListedFile& each : files) {
-        if (const std::string& first = files.front().match; !are_of_one_series(first, each.match)) {
-            return "'" + pattern + "' is a pattern for the dated files of one log, but matches " + first + " and " +
-                   each.match + "; name each log, or leave out the quotes so that the shell does";
-        }
-    }
-    return {};
-}
-
-Track& track_of(State& state, const std::string& path, const std::string& from) {
-    if (!is_pattern(path) && ::access(path.c_str(), F_OK) != 0 && errno == ENOENT)
-        complain("note: " + path + " does not exist yet");
-    const auto known = std::ranges::find(state.tracks, path, &Track::path);
-    if (known != state.tracks.end()) return *known;
-    complain("note: " + path + " is new to the state file, and is shipped from its " + from);
-    if (!is_pattern(path) && matches_pattern("*20[0-9][0-9]*[01][0-9]*[0-3][0-9]*", name_of(path)))
-        complain("note: " + path + " has a date in its name; to follow later files too, give a pattern in quotes");
-    Track& track = state.tracks.emplace_back(Track{path});
-    track.is_pattern = is_pattern(path);
-    std::random_device random;
-    for (std::uint8_t& byte : track.id.bytes) byte = static_cast<std::uint8_t>(random());
-    return track;
 }
 
 // Every rotated file is kept open.

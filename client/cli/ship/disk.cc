@@ -91,7 +91,7 @@ class DiskFile final : public OpenFile {
 Result<std::vector<FolderEntry>> Disk::list(const std::string& folder) {
     std::vector<FolderEntry> entries;
     const std::unique_ptr<DIR, FolderCloser> listed(::opendir(folder.c_str()));
-    if (!listed && (errno == ENOENT || errno == ENOTDIR)) return entries;
+    if (!listed && (errno == ENOENT || errno == ENOTDIR || errno == ELOOP)) return entries;
     while (listed) {
         errno = 0;
         const dirent* entry = ::readdir(listed.get());
@@ -118,8 +118,9 @@ std::string Disk::link_target(const std::string& path) {
 Result<std::unique_ptr<OpenFile>> Disk::open_file(const std::string& path) {
     const int fd = ::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     if (fd >= 0) return std::unique_ptr<OpenFile>(std::make_unique<DiskFile>(path, fd));
+    const char* advice = errno == EMFILE ? "; each rotated file stays open, so raise `ulimit -Hn` or LimitNOFILE" : "";
     const bool may_pass = errno == ENOENT || errno == EMFILE || errno == ENFILE || errno == ENOMEM || errno == EAGAIN;
-    return Status{may_pass ? ErrorCode::busy : ErrorCode::storage_failed, file_error("open", path).message};
+    return Status{may_pass ? ErrorCode::busy : ErrorCode::storage_failed, file_error("open", path).message + advice};
 }
 
 }  // namespace sedge::cli::ship

@@ -340,6 +340,9 @@ def test_mistakes_are_named(ship, tmp_path):
     for name in ("pump.txt", "fan.txt"):
         (tmp_path / name).touch()
     assert "is a pattern for the dated files of one log" in refusal(ship, tmp_path / "*.txt")
+    assert "matches the rotated files" in refusal(ship, tmp_path / "app.log.*")
+    (tmp_path / "link").symlink_to(tmp_path / "pump.txt")
+    assert b"share a file" in ship.once(tmp_path / "link", tmp_path / "pump.txt").stderr
     assert "name only the latter" in refusal(ship, tmp_path / "*.log")
     ship.log.write("wide\n".encode("utf-16"))
     assert "UTF-16" in refusal(ship)

@@ -8,7 +8,7 @@
 namespace sedge::cli::ship {
 namespace {
 
-constexpr std::uint64_t kStuckMs = 10'000, kStuckBusyMs = 120'000, kTellStuckAgainMs = 1'800'000;
+constexpr std::uint64_t kStuckMs = 10'000, kStuckBusyMs = 60'000, kTellStuckAgainMs = 1'800'000;
 
 }  // namespace
 
