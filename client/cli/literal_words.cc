@@ -31,7 +31,10 @@ void parse_literally(CLI::App& app, std::vector<std::string> words) {
     std::set<std::string> flags;
     prepare_for_shields(app, flags);
     for (std::string& word : words) {
-        if (word == "++" || word.ends_with(']') || (word.ends_with('=') && !flags.contains(word))) word += kWordShield;
+        // As the last word, `--name=` is refused, since it probably comes from an unset variable.
+        const bool is_last = &word == &words.back();
+        if (word == "++" || word.ends_with(']') || (word.ends_with('=') && !is_last && !flags.contains(word)))
+            word += kWordShield;
     }
     std::ranges::reverse(words);
     app.parse(std::move(words));

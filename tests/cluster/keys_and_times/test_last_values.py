@@ -300,6 +300,7 @@ def test_arguments_arrive_as_they_were_typed(node):
     assert sedge.run("kv", "get", "t", "--", "--json=").stdout == b"\n"
     assert "'++' is one argument too many" in refusal(sedge, "topic", "delete", "t", "++", code=2)
     assert "'' is not a whole number" in refusal(sedge, "kv", "put", "t", "k", "--if-offset=", "0", code=2)
+    assert "--key" in refusal(sedge, "produce", "t", "--key=", code=2)
 
 
 def test_a_delete_takes_no_filter(node):
