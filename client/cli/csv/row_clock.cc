@@ -71,10 +71,15 @@ Result<RowTime> RowClock::read_two(std::string_view date_cell, std::string_view 
     if (!day) day = iso_day_of_digits(date_cell);
     if (!day) return wrong_time(date_cell, "is no valid date; write it as 2025-03-01");
     if (!day->is_whole_day()) return wrong_time(date_cell, "has a time of day already; leave out --clock-column");
-    if (clock_cell.empty()) return Status{ErrorCode::bad_request, "the time of day is missing"};
+    if (clock_cell.empty())
+        return Status{ErrorCode::bad_request,
+                      "the time of day is missing; --text-column keeps such a column apart from the date"};
     auto clock = iso_clock_of(clock_cell);
     if (!clock) clock = iso_clock_of_number(clock_cell, spelling_.widest_clock_bytes);
-    if (!clock) return wrong_time(clock_cell, "is no valid time of day; write it as 13:05:00");
+    if (!clock)
+        return wrong_time(
+            clock_cell,
+            "is no valid time of day; write it as 13:05:00, or keep its column apart from the date with --text-column");
     auto time = on_day(std::move(day->date), std::move(*clock));
     return time ? read_spelled(std::move(*time), half) : wrong_time(date_cell, "is before 1970");
 }
