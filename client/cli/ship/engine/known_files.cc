@@ -16,7 +16,7 @@ constexpr std::uint64_t kSmallFileBytes = 64U << 10;
 bool is_repetitive(const Sketch& sketch) {
     std::set<std::uint64_t> different;
     for (const LinePrint& each : sketch.lines) different.insert(each.identity());
-    return different.size() * 2 <= sketch.lines.size();
+    return !different.empty() && different.size() * 2 <= sketch.lines.size();
 }
 
 class KnownFiles {
@@ -214,7 +214,7 @@ class KnownFiles {
 
     // An editor has saved the file, or a new log has repeated all of the old one.
     void claim_replacement(Generation& generation, Candidate& live, bool is_held) {
-        if (is_held || live.listed.facts.created_ns != generation.created_ns) {
+        if (is_held || (generation.created_ns != 0 && live.listed.facts.created_ns != generation.created_ns)) {
             survey_.notes.push_back({Note::Kind::older_copy, live.listed.path, generation.seen.offset()});
             if (is_repetitive(generation.sketch)) track_.may_have_gap = true;
         }

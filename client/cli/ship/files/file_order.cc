@@ -29,7 +29,7 @@ void order_by_count(Files& files, const ListedFile* anchor, FileOrder& order) {
     if (is_anchored ? count_of(files.back()) > count_of(anchor) : do_times_rise) {
         const auto next = is_anchored ? std::ranges::upper_bound(files, count_of(anchor), {}, count_of) : files.begin();
         order.is_certain = next == files.begin() && (is_anchored || files.size() == 1);
-        std::ranges::rotate(files, next);
+        std::rotate(files.begin(), next, files.end());
     } else {
         std::ranges::reverse(files);
         order.is_certain = is_anchored;
@@ -54,7 +54,7 @@ void order_by_date(Files& files, const ListedFile* anchor, FileOrder& order) {
         return anchor != nullptr && (do_names_tell ? is_named_before(each, anchor) : time_of(each) < time_of(anchor));
     });
     order.is_certain = files.size() == 1;  // the names come from a clock too
-    std::ranges::rotate(files, next);
+    std::rotate(files.begin(), next, files.end());
 }
 
 }  // namespace
