@@ -58,6 +58,23 @@ inline LinkStatus sample_link_status() {
             {topic}};
 }
 
+inline ConsumerHeartbeatRequest sample_consumer_heartbeat() {
+    return {
+        "any group", "m",  4,    {{"t"}}, {{"u*"}}, "u.*",    std::vector{MemberPartitions{{}, {PartitionIndex{2}}}},
+        9'000,       true, true, "edge",  45'000,   "client", "/host",
+        true};
+}
+
+inline CreateLinkRequest sample_extended_link() {
+    return {{.name = "cloud",
+             .remotes = {"mqtts://broker.example.org:8883"},
+             .push = {"mqtt"},
+             .remote = {"site", "site-1", "", "5", "aws-iot", 50, "refused", "proxy.example.org:3128", "edge"}},
+            {},
+            false,
+            {"password", "", "", "", "proxy's", ""}};
+}
+
 inline Named<RequestBody> version_2_requests() {
     const PartitionIndex third{3};
     const std::vector<NamedPartition> partitions{{"alarms", third}, {"t", {}}};
@@ -123,34 +140,13 @@ inline Named<RequestBody> version_2_requests() {
         {"expect_sites", ExpectSitesRequest{{"oslo*", 3'600'000}}},
         {"forget_site", ForgetSiteRequest{"oslo"}},
         {"list_sites", ListSitesRequest{"oslo"}},
-        {"consumer_heartbeat", ConsumerHeartbeatRequest{"any group",
-                                                        "m",
-                                                        4,
-                                                        {{"t"}},
-                                                        {{"u*"}},
-                                                        "u.*",
-                                                        std::vector{MemberPartitions{{}, {PartitionIndex{2}}}},
-                                                        9'000,
-                                                        true,
-                                                        true,
-                                                        "edge",
-                                                        45'000,
-                                                        "client",
-                                                        "/host",
-                                                        true}},
+        {"consumer_heartbeat", sample_consumer_heartbeat()},
         {"describe_members", DescribeMembersRequest{"any group"}},
         {"list_mqtt_clients", ListMqttClientsRequest{"boiler", 10}},
         {"digest_keys", DigestKeysRequest{"settings", {"oslo/#"}, {}, 2, {3, 5}}},
         {"note_link",
          NoteLinkRequest{"hub", 7, {.subscribed_as = "oslo", .pull_starts = {{{9, Epoch{2}, {}, Offset{30}}}}}}},
-        {"create_extended_link", CreateLinkRequest{{.name = "cloud",
-                                                    .remotes = {"mqtts://broker.example.org:8883"},
-                                                    .push = {"mqtt"},
-                                                    .remote = {"site", "site-1", "", "5", "aws-iot", 50, "refused",
-                                                               "proxy.example.org:3128", "edge"}},
-                                                   {},
-                                                   false,
-                                                   {"password", "", "", "", "proxy's", ""}}},
+        {"create_extended_link", sample_extended_link()},
         {"create_invitation",
          CreateInvitationRequest{
              "fleet", "key", 50, 604'800'000, {{Operation::manage, ResourceKind::topic, "{user}.*"}}}},

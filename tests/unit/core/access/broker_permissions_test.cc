@@ -54,6 +54,16 @@ std::vector<PermissionRow> site_and_device_rows() {
     };
 }
 
+std::vector<PermissionRow> kafka_member_rows() {
+    using enum ErrorCode;
+    return {
+        {ConsumerHeartbeatRequest{"alarms", "x", 1}, "apngkcCM", unknown_member, true},
+        {ConsumerHeartbeatRequest{"alarms", "x", 1, {{"plant.t"}}}, "apncCM", unknown_member, true},
+        {ConsumerHeartbeatRequest{"alarms", "x", 1, {}, {{"*"}}}, "apnM", unknown_member, true},
+        {DescribeMembersRequest{"alarms"}, "apnghkcCM", ok, true},
+    };
+}
+
 // Some requests fail behind the check on purpose, so that they leave the mesh as it is for the next principal.
 std::vector<PermissionRow> permission_rows() {
     using enum ErrorCode;
@@ -89,10 +99,6 @@ std::vector<PermissionRow> permission_rows() {
         {ListGroupsRequest{}, kValidPrincipals, ok, true},
         {DescribeGroupRequest{"alarms"}, "apnghkcCM", ok, true},
         {DeleteGroupRequest{"alarms"}, "apkM", group_in_use, true},
-        {ConsumerHeartbeatRequest{"alarms", "x", 1}, "apngkcCM", unknown_member, true},
-        {ConsumerHeartbeatRequest{"alarms", "x", 1, {{"plant.t"}}}, "apncCM", unknown_member, true},
-        {ConsumerHeartbeatRequest{"alarms", "x", 1, {}, {{"*"}}}, "apnM", unknown_member, true},
-        {DescribeMembersRequest{"alarms"}, "apnghkcCM", ok, true},
         // The classic groups. The group has a native member by now.
         {JoinGroupRequest{"alarms", {}, {}, "consumer", {{"range"}}}, "apngkcCM", inconsistent_protocol, true},
         {SyncGroupRequest{"alarms", "x"}, "apngkcCM", unknown_member, true},
@@ -154,6 +160,7 @@ std::vector<PermissionRow> permission_rows() {
         {one_record(kGroupsTopic), "ap", invalid_topic_name, true},
         {AlterTopicRequest{kGroupsTopic, {}}, "ap", invalid_topic_name},
     };
+    std::ranges::copy(kafka_member_rows(), std::back_inserter(rows));
     std::ranges::copy(site_and_device_rows(), std::back_inserter(rows));
     std::ranges::copy(user_rows(), std::back_inserter(rows));
     rows.push_back({DeleteTopicRequest{kGroupsTopic}, ""});  // it would succeed for "ap"; see the end of the test

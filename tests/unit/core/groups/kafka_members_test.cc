@@ -1,4 +1,5 @@
 // Kafka's consumers of KIP-848 as members of native groups.
+#include "node/core/access/user_directory.h"
 #include "node/core/groups/kafka_member.h"
 #include "tests/unit/core/support/coordinator_world.h"
 #include "tests/unit/core/support/secured_mesh.h"
