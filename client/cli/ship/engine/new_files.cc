@@ -76,8 +76,8 @@ class NewFiles {
 
     void note_damage(const Candidate& candidate, bool is_known) {
         survey_.notes.push_back({Note::Kind::bad_file, candidate.listed.path, 0, candidate.cause});
-        // The logger of a pattern may have returned to any file.
-        if (track_.is_pattern && survey_.was_away) is_known = false;
+        // Meanwhile the logger may have returned to that file, or to a copy of it.
+        if (survey_.was_away) is_known = false;
         if (!is_known && !survey_.is_unrotated && !is_history(candidate) && !is_of_known_generation(candidate))
             track_.may_have_gap = true;
     }

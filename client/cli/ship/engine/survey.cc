@@ -51,13 +51,25 @@ bool has_lost_a_neighbour(const Survey& survey, std::uint32_t last_known) {
     });
 }
 
+bool may_have_rotated_twice(const Survey& survey, std::uint32_t last_known) {
+    const Track& track = survey.track;
+    const auto is_new_and_rotated = [&](const Candidate& each) {
+        return each.is_rotated() && each.generation > last_known && track.find(each.generation)->inherited.parent == 0;
+    };
+    const auto may_be_the_empty_file = [&](const Candidate& each) {
+        return each.listed.facts.inode == track.empty_inode || !each.file || each.file->is_packed();
+    };
+    return survey.was_away || !survey.vanished.empty() ||
+           (last_known != 0 && std::ranges::any_of(survey.candidates, is_new_and_rotated)) ||
+           (track.empty_inode != 0 && std::ranges::none_of(survey.candidates, may_be_the_empty_file));
+}
+
 // Rotation deletes the oldest file first. So no file has come and gone unseen while a known one is left.
 bool may_have_passed_unseen(const Survey& survey, std::uint32_t last_known) {
     const Track& track = survey.track;
     if (track.is_pattern && survey.was_away && !survey.vanished.empty() && has_lost_a_neighbour(survey, last_known))
         return true;
-    if (survey.is_unrotated || (!survey.was_away && survey.vanished.empty()) || has_kept_empty_file(survey))
-        return false;
+    if (survey.is_unrotated || !may_have_rotated_twice(survey, last_known) || has_kept_empty_file(survey)) return false;
     std::size_t new_files = 0;
     bool has_known_backup = false;
     for (const Candidate& each : survey.candidates) {
@@ -82,6 +94,15 @@ void inherit_more(Survey& survey, Generation& heir, LogFile& file) {
     if (overlap.to <= shared.to) return;
     shared.to = overlap.to;
     if (!overlap.is_exact) survey.track.may_repeat = true;
+}
+
+// For a file that was too short to be compared when it was new.
+bool begins_like_another(const Track& track, const Generation& generation) {
+    const auto& own = generation.sketch.lines;
+    return own.size() > 1 && generation.inherited.parent == 0 &&
+           std::ranges::any_of(track.generations, [&](const Generation& each) {
+               return &each != &generation && each.sketch.lines.size() > 1 && each.sketch.lines[1] == own[1];
+           });
 }
 
 void note_empty_file(Survey& survey) {
@@ -171,15 +192,23 @@ bool measure(Generation& generation, LogFile& file, std::string_view delimiter) 
 }
 
 const ListedFile* find_anchor(const Survey& survey) {
-    const Candidate* newest = nullptr;
-    const auto age = [&track = survey.track](const Candidate& each) {
-        return std::pair(each.generation == track.current, track.find(each.generation));
-    };
+    const Track& track = survey.track;
+    const ListedFile* anchor = nullptr;
+    std::pair<bool, const Generation*> newest{};
     for (const Candidate& each : survey.candidates) {
         const bool has_serial = (each.is_rotated() || !each.listed.match.empty()) && each.listed.suffix != ".old";
-        if (each.generation != 0 && has_serial && (newest == nullptr || age(each) > age(*newest))) newest = &each;
+        if (!has_serial || !each.file) continue;
+        // An archive stands for its deleted original, which is still read.
+        const Generation* generation =
+            track.find(each.generation != 0 ? each.generation : known_original(track, *each.file));
+        if (generation == nullptr || (each.generation == 0 && generation->place != Generation::Place::unlisted))
+            continue;
+        const std::pair age(generation->number == track.current, generation);
+        if (anchor != nullptr && age <= newest) continue;
+        anchor = &each.listed;
+        newest = age;
     }
-    return newest == nullptr ? nullptr : &newest->listed;
+    return anchor;
 }
 
 bool run_survey(Survey& survey) {
@@ -197,7 +226,10 @@ bool run_survey(Survey& survey) {
             track.may_have_gap = true;  // lines have arrived in a place that was skipped
         }
         const bool had_own_lines = !each.sketch.lines.empty() && each.sketch.lines.back().end > each.inherited.to;
+        const bool was_short = each.sketch.lines.size() <= 1;
         if (!measure(each, file, survey.delimiter)) return false;
+        if (was_short && begins_like_another(track, each))
+            survey.notes.push_back({Note::Kind::same_lines, file.path()});
         if (!had_own_lines && each.seen.offset() > earlier_ends.at(each.number)) inherit_more(survey, each, file);
     }
     if (!add_new_files(survey)) return false;
