@@ -38,6 +38,7 @@ void Broker::start(Now now, JournalRoom room) {
     p.cluster.start(now, remembered, p.acceptor.is_stored());
     p.balancer.retirements().start(now);
     p.clock.on_members_changed(now);
+    p.epochs.start();
     p.fencing.start(now, remembered);
     for (Part* each : p.in_order) each->on_start({now, p.replay.gaps()});
     p.writes.open_first_segment(now);  // on a full disk, on_room() does it later
@@ -198,6 +199,7 @@ void Broker::Parts::settle_registers(Now now) {
             p.forwarder.on_revoked(revoked);
         }
         p.cluster.run_continuations(now);
+        p.epochs.review(now);
         p.replicas.resume_elections(now);
         p.topics.release_responses(now);
         if (!p.acceptor.has_output() || !p.acceptor.flush(now)) return;

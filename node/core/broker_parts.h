@@ -67,10 +67,27 @@ struct Broker::Parts {
         retention.connect(links.holds());
         compactor.connect(links.holds(), tombstones);
         limits.connect(sites);
-        reporter.connect({&integrity,     &reclaimer,  &compactor,        &retention,    &shell_problems,
-                          &topics,        &voters,     &fencing,          &incarnations, &replicas.elections(),
-                          &member_health, &replicas,   &partition_health, &balancer,     &groups,
-                          &links,         &mqtt_rules, &plain_sockets,    &stream,       &limits,
+        reporter.connect({&integrity,
+                          &reclaimer,
+                          &compactor,
+                          &retention,
+                          &shell_problems,
+                          &topics,
+                          &voters,
+                          &fencing,
+                          &incarnations,
+                          &epochs,
+                          &replicas.elections(),
+                          &member_health,
+                          &replicas,
+                          &partition_health,
+                          &balancer,
+                          &groups,
+                          &links,
+                          &mqtt_rules,
+                          &plain_sockets,
+                          &stream,
+                          &limits,
                           &sites});
     }
     // The parts refer to each other.
@@ -131,6 +148,7 @@ struct Broker::Parts {
     Checkpointer checkpointer{catalogue, writes, acceptor, members, clock, appender, disks, sent};
     JournalReplay replay{options, catalogue, cluster, acceptor, members, clock, appender, disks, sent};
     Incarnations incarnations{cluster, disks};
+    EpochKeeper epochs{context, cluster};
     DiskRenewal renewal{context, writes, acceptor, appender};
     StartupFencing fencing{context, cluster, peers, writes, acceptor, disks, incarnations, renewal, listing};
     JoinService joins{options, lifecycle, cluster, peers, notes, disks, fencing};
@@ -148,7 +166,7 @@ struct Broker::Parts {
     DeadRegisterRules forgetting_rules{catalogue, cluster};
     NameCollector collector{context, cluster};
     StaleTopics stale_topics{context, cluster, reads, writes, applier};
-    TopicDescriber describer{options, cluster, directory};
+    TopicDescriber describer{options, lifecycle, cluster, directory};
     TopicProposer proposer{responder, cluster, voters};
     MqttRules mqtt_rules{context, responder, writes, cluster, voters, voter_lookups};
     TopicManager topics{context,   responder, writes,     cluster,    directory,
@@ -231,8 +249,8 @@ struct Broker::Parts {
 
     // --- Dispatch ---
     RegisterDispatcher register_updates{cluster,
-                                        {fencing, replicas, applier, user_applier, revocations, balancer, stale_topics,
-                                         quorum, links, mqtt_rules, invitations, plain_sockets, sites}};
+                                        {fencing, epochs, replicas, applier, user_applier, revocations, balancer,
+                                         stale_topics, quorum, links, mqtt_rules, invitations, plain_sockets, sites}};
     RequestDispatcher requests{
         context, responder, authorizer, client_facts, router, {recovery,      topics,        moves,        produce,
                                                                fetch,         metadata,      groups,       health,

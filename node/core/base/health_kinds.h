@@ -83,6 +83,7 @@ inline constexpr std::array kRows{
     HealthRow{"replica_damaged", Severity::problem, Witness::node, Names::subject_topic, true},
     HealthRow{"replicas_differ", Severity::problem, Witness::node, Names::subject_topic},
     HealthRow{"records_damaged", Severity::problem, Witness::mesh, Names::subject_topic, true},
+    HealthRow{"offsets_reused", Severity::notice, Witness::node, Names::any_topic, false, kFeatureLevel4},
     HealthRow{"records_lost", Severity::notice, Witness::several, Names::subject_topic},
     HealthRow{"restore_unfinished", Severity::problem, Witness::node, Names::subject_topic},
     HealthRow{"groups_on_one_node", Severity::notice, Witness::mesh, Names::any_topic},

@@ -1,9 +1,11 @@
-// Where this incarnation stands between startup and shutdown. StartupFencing and the Broker change it; the other parts
-// hold a const reference.
+// Where this incarnation stands between startup and shutdown. StartupFencing, EpochKeeper and the Broker change it; the
+// other parts hold a const reference.
 #pragma once
 
 #include <cassert>
 #include <cstdint>
+
+#include "schema/ids.h"
 
 namespace sedge::node {
 
@@ -29,6 +31,8 @@ class Lifecycle {
     bool knows_topics() const { return knows_topics_; }
     // True if a topic that this node does not know does not exist.
     bool knows_all_topics() const { return may_replicate() && knows_topics_; }
+    // The leader epoch of the partitions without a register.
+    Epoch epoch() const { return epoch_; }
 
     void start(std::uint64_t now_ms) { started_ms_ = now_ms; }
     void begin_shutdown() { is_shutting_down_ = true; }
@@ -52,12 +56,17 @@ class Lifecycle {
         stage_ = next;
     }
     void on_topics_known() { knows_topics_ = true; }
+    void raise_epoch(Epoch next) {
+        assert(next >= epoch_);
+        epoch_ = next;
+    }
 
   private:
     Stage stage_ = Stage::alone;
     bool is_announced_ = true;
     bool knows_topics_ = true;
     bool is_shutting_down_ = false;
+    Epoch epoch_;
     std::uint64_t started_ms_ = 0;  // monotonic
 };
 

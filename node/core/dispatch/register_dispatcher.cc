@@ -22,6 +22,8 @@ void RegisterDispatcher::apply_updates(Now now) {
             to_.replicas.on_partition_register(now, *partition, value);
         } else if (const auto node = node_of_life(key)) {
             to_.fencing.on_node_register(now, *node, value);
+        } else if (key == to_.epochs.key()) {
+            to_.epochs.on_register(now, value);
         } else if (user_of_register(key)) {
             to_.users.on_user_register(key, value);
         } else if (user_of_revocation(key)) {

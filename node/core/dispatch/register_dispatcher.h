@@ -11,6 +11,7 @@
 #include "node/core/replication/replica_manager.h"
 #include "node/core/requests/quorum_service.h"
 #include "node/core/sites/sites.h"
+#include "node/core/startup/epoch_keeper.h"
 #include "node/core/startup/startup_fencing.h"
 #include "node/core/topics/mqtt_rules.h"
 #include "node/core/topics/stale_topics.h"
@@ -21,6 +22,7 @@ namespace sedge::node {
 // The parts that keep registers.
 struct RegisterReceivers {
     StartupFencing& fencing;
+    EpochKeeper& epochs;
     ReplicaManager& replicas;
     TopicApplier& topics;
     UserApplier& users;

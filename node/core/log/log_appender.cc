@@ -62,7 +62,7 @@ std::uint64_t cursor_entry_bytes(const std::optional<CursorStep>& step) {
 }  // namespace
 
 LogAppender::LogAppender(const CoreContext& context, WriteQueue& writes, RecordClock& clock)
-    : options_(context.options),
+    : lifecycle_(context.lifecycle),
       catalogue_(context.catalogue),
       random_(context.random),
       writes_(writes),
@@ -74,7 +74,7 @@ LogAppender::LogAppender(const CoreContext& context, WriteQueue& writes, RecordC
 // --- Records ---
 
 Epoch LogAppender::append_epoch(const Partition& partition) const {
-    return partition.role == nullptr ? options_.epoch : partition.role->epoch();
+    return partition.role == nullptr ? lifecycle_.epoch() : partition.role->epoch();
 }
 
 RoomFor LogAppender::room_for(const Topic& topic) const {

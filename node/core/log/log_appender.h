@@ -135,7 +135,7 @@ class LogAppender final : public RecordBuffer {
     void store_watermark(Partition& partition);
     void release_copy(const Partition& partition, Offset below);
 
-    const BrokerOptions& options_;
+    const Lifecycle& lifecycle_;
     Catalogue& catalogue_;
     Random& random_;
     WriteQueue& writes_;

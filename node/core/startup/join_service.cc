@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "node/core/base/errors.h"
+#include "node/core/cluster/node_epochs.h"
 
 namespace sedge::node {
 
@@ -22,7 +23,7 @@ bool JoinService::on_join_request(Now now, const PeerEnvelope& envelope) {
     const Member& joiner = request->self;
     const std::string& address = joiner.facts.peer_address;
     if (joiner.id == options_.node_id) {
-        reject_copy(envelope, address);
+        reject_copy(envelope, joiner.facts);
         return true;
     }
     fencing_.on_join_request(joiner.id, address);
@@ -43,7 +44,7 @@ bool JoinService::on_join_request(Now now, const PeerEnvelope& envelope) {
         response.mesh_id = options_.mesh_id;
         response.members = members_for(envelope);
     }
-    respond(envelope, address, response);
+    respond(envelope, joiner.facts, response);
     return true;
 }
 
@@ -104,16 +105,17 @@ std::vector<Member> JoinService::members_for(const PeerEnvelope& request) const 
 }
 
 // The request has this node's own id. While this process is not admitted either, the disk with more commits wins.
-void JoinService::reject_copy(const PeerEnvelope& request, const std::string& address) {
+void JoinService::reject_copy(const PeerEnvelope& request, const NodeFacts& joiner) {
     if (request.from_nonce == options_.start_nonce) return;
     if (!lifecycle_.may_replicate() && disks_.own_mark().synced < request.disk.synced) return;
     std::string reason = node_name(options_) + " runs already, at " + options_.peer_address +
                          ", and this data directory is a copy of its: start with an empty one, and another --name";
-    respond(request, address, {std::move(reason), {}, {}});
+    respond(request, joiner, {std::move(reason), {}, {}});
 }
 
 // The response goes to the address in the request, because another process may have the joiner's name or even its id.
-void JoinService::respond(const PeerEnvelope& request, const std::string& address, const JoinAnswer& response) {
+void JoinService::respond(const PeerEnvelope& request, const NodeFacts& joiner, const JoinAnswer& response) {
+    const std::string& address = joiner.peer_address;
     if (address.empty()) return;
     const auto send = [&](PeerKind kind, const Buffer& payload) {
         PeerEnvelope envelope{kPeerVersion, options_.mesh_id, options_.node_id, options_.start_nonce, request.from,
@@ -124,8 +126,8 @@ void JoinService::respond(const PeerEnvelope& request, const std::string& addres
         peers_.send_to_address(request.from, address, envelope);
     };
     // A process that was replaced while it was partitioned learns of it only here: all other messages for its node go
-    // to its successor.
-    std::vector<RegisterKey> keys{life_key(request.from)};
+    // to its successor. An older disk needs its epoch before any peer forwards records to it.
+    std::vector<RegisterKey> keys{life_key(request.from), node_epoch_key(joiner.name)};
     // A node that a forced quorum has left out must learn that before it decides anything alone. So must a node that
     // was the only voter when its disk was copied.
     if (cluster_.generation() != Generation{} || request.disk.memory != AcceptorId{})

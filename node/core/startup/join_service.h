@@ -32,8 +32,8 @@ class JoinService final : public AddressBoard {
     bool holds_name_against(const Member& namesake, const Member& joiner) const;
     std::string reason_to_reject(const Member& joiner, bool is_name_taken);
     std::vector<Member> members_for(const PeerEnvelope& request) const;
-    void reject_copy(const PeerEnvelope& request, const std::string& address);
-    void respond(const PeerEnvelope& request, const std::string& address, const JoinAnswer& response);
+    void reject_copy(const PeerEnvelope& request, const NodeFacts& joiner);
+    void respond(const PeerEnvelope& request, const NodeFacts& joiner, const JoinAnswer& response);
 
     const BrokerOptions& options_;
     const Lifecycle& lifecycle_;

@@ -8,7 +8,8 @@ namespace sedge::node {
 
 PartitionInfo TopicDescriber::placement(const Topic& topic, const Partition& partition) const {
     const PartitionIndex index = partition.id.partition;
-    PartitionInfo info{index, std::nullopt, options_.epoch, replicas_of(topic.description, index), {}, {}, {}, {}, 0};
+    PartitionInfo info{index, std::nullopt, lifecycle_.epoch(), replicas_of(topic.description, index), {}, {}, {}, {},
+                       0};
     if (info.replicas.empty()) info.replicas = {options_.node_name};
     if (is_moving(topic.description, index)) info.moving_to = target_of(topic.description, index);
     if (!has_register(topic.description, index)) {

@@ -11,8 +11,9 @@ namespace sedge::node {
 
 class TopicDescriber {
   public:
-    TopicDescriber(const BrokerOptions& options, const Cluster& cluster, const PartitionDirectory& directory)
-        : options_(options), cluster_(cluster), directory_(directory) {}
+    TopicDescriber(const BrokerOptions& options, const Lifecycle& lifecycle, const Cluster& cluster,
+                   const PartitionDirectory& directory)
+        : options_(options), lifecycle_(lifecycle), cluster_(cluster), directory_(directory) {}
 
     // The leader, the epoch, the replicas and the ISR. A dead leader is left out.
     PartitionInfo placement(const Topic& topic, const Partition& partition) const;
@@ -22,6 +23,7 @@ class TopicDescriber {
 
   private:
     const BrokerOptions& options_;
+    const Lifecycle& lifecycle_;
     const Cluster& cluster_;
     const PartitionDirectory& directory_;
 };

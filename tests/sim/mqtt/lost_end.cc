@@ -93,10 +93,15 @@ LostEnd::Texts LostEnd::publish(const std::string& prefix) {
 void LostEnd::return_to_old_disk(std::size_t holder) {
     world_.pass(2'000);
     const MeshBackup saved = world_.site.node(holder).backup();
+    for (std::uint64_t restarts = random_.below(3); restarts > 0; --restarts) {  // in epochs that the copy lacks
+        world_.end(holder, false);
+        world_.site.start(holder);
+        world_.pass(10'000);
+    }
     publish("lost ");
     world_.pass(2'000);  // the peers hear how far the disk has come
     world_.end(holder, false);
-    world_.site.node(holder).put_back(saved);
+    random_.one_in(3) ? world_.site.node(holder).wipe() : world_.site.node(holder).put_back(saved);
     world_.site.start(holder);
     world_.time.mark("old disks");
 }

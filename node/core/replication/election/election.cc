@@ -5,6 +5,7 @@
 
 #include "node/core/base/feature_level.h"
 #include "node/core/base/random.h"
+#include "node/core/cluster/node_epochs.h"
 #include "node/core/cluster/stranded_nodes.h"
 #include "node/core/log/epoch_jump.h"
 #include "node/core/replication/moves/move_rules.h"
@@ -125,7 +126,7 @@ void Election::find_first_leader(Now now, const Topic& topic, Partition& partiti
         return;
     }
     const Replica self = own_replica(options_, partition);
-    Epoch after = is_first_move ? std::max(partition.last_epoch, options_.epoch) : Epoch{};
+    Epoch after = is_first_move ? std::max(partition.last_epoch, lifecycle_.epoch()) : Epoch{};
     if (!is_first_move && !role.comparison.is_complete_through(after)) after.value = epoch_after_start(after).value - 1;
     proposer_.propose(now, partition, [self, after, nonce = options_.start_nonce](const auto& current) {
         return found_partition(current, self, nonce, after);
@@ -140,7 +141,9 @@ void Election::restart_abandoned(Now now, const Topic& topic, Partition& partiti
     const Replica self = own_replica(options_, partition);
     const Epoch own = std::max(partition.last_epoch, partition.log->seen_epoch);
     proposer_.propose(now, partition, [this, self, own, abandoned_at](const auto& current) {
-        const Epoch first = epoch_after_start(current ? std::max(own, current->epoch) : own);
+        // A partition without a register had the epoch of its node.
+        const Epoch last = current ? current->epoch : highest_node_epoch(cluster_.registers());
+        const Epoch first = epoch_after_start(std::max(own, last));
         return restart_partition(current, self, options_.start_nonce, Epoch{first.value - 1}, abandoned_at);
     });
 }

@@ -165,6 +165,7 @@ class MeshShell {
         node.newest_roll = 0;
         node.id += 1000;
         node.starts = node.lives = 0;
+        node.epoch = {};
         wiped_founder = wiped_founder || i == 0;
     }
 
