@@ -5,6 +5,11 @@
 #include "node/gateway/session/fetching.h"
 
 namespace sedge::gateway {
+namespace {
+
+constexpr std::size_t kMaxReadEpochs = 64;
+
+}  // namespace
 
 PartitionFetcher::PartitionFetcher(RequestChannel& channel, Owner& owner, std::string_view topic, PartitionId partition,
                                    std::optional<ReadPosition> position, StartAt start)
@@ -79,6 +84,8 @@ Status PartitionFetcher::on_fetched(const FetchResponse& response, const std::ve
             return {};
         }
         const ReadPosition end{batches.back().header.end_offset(), batches.back().header.epoch};
+        for (const FetchedBatch& each : batches) read_epochs_.insert(each.header.epoch);
+        while (read_epochs_.size() > kMaxReadEpochs) read_epochs_.erase(read_epochs_.begin());
         if (!owner_.on_batches(partition_.partition, position_->next, std::move(batches))) return {};
         position_ = end;
     }
@@ -88,7 +95,9 @@ Status PartitionFetcher::on_fetched(const FetchResponse& response, const std::ve
 
 Status PartitionFetcher::on_probe(const FetchResponse& response, const std::vector<FetchedBatch>& batches) {
     if (!batches.empty()) {
-        search_->on_batch(batches.front().header);
+        const BatchHeader& found = batches.front().header;
+        search_->on_batch(found);
+        if (found.end_offset() <= search_->shared_end()) surviving_epoch_ = found.epoch;
     } else if (search_->probe() >= response.end) {
         search_->on_beyond_end();
     } else {
@@ -99,7 +108,10 @@ Status PartitionFetcher::on_probe(const FetchResponse& response, const std::vect
 
 void PartitionFetcher::finish_search() {
     const Offset old = position_->next;
-    position_ = ReadPosition{std::exchange(search_, std::nullopt)->result()};
+    // An older disk may lack the last epoch altogether, and end in an earlier one that was read.
+    const bool was_read = read_epochs_.contains(std::exchange(surviving_epoch_, {}));
+    position_ = ReadPosition{was_read ? search_->shared_end() : search_->result()};
+    search_.reset();
     if (position_->next >= old) return;
     owner_.on_position(partition_.partition, *position_);
     owner_.on_discontinuity("the log of " + name() +

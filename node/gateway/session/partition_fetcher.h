@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -73,6 +74,8 @@ class PartitionFetcher {
     Retry retry_;
     std::optional<ReadPosition> position_;  // of the next fetch
     std::optional<DivergenceSearch> search_;
+    std::set<Epoch> read_epochs_;  // the highest few
+    Epoch surviving_epoch_;        // of the last record that the search has found unchanged
     bool is_caught_up_ = false;
 };
 

@@ -240,5 +240,32 @@ TEST_CASE("PUSH rereads the offsets that a truncated log has given to other reco
     CHECK(world.committed() == 2 + new_records);
 }
 
+TEST_CASE("PUSH repeats nothing when an older disk lacks the last epoch that it has read", "[output_bridges]") {
+    BridgedMesh world(3);
+    world.pass(5'000);
+    const auto created = std::get<TopicResponse>(world.ask(CreateTopicRequest{kTopic, 3, 1, {}}));
+    const auto held =
+        std::ranges::find(created.topic.partitions, std::vector<std::string>{"n3"}, &PartitionInfo::replicas);
+    const auto produce = [&](const char* value) {
+        ProduceRequest request = node::plain_record(kTopic, value);
+        request.partition = PartitionIndex{static_cast<std::uint32_t>(held - created.topic.partitions.begin())};
+        world.pass(10'000);
+        world.ask(request);
+    };
+    auto& push = world.add(SocketKind::push);
+    const PeerId worker = push.socket.connect();
+    produce("kept");
+    world.mesh.kill(2);
+    const auto older_disk = world.mesh.copy_disk(2);
+    world.mesh.start(2);
+    produce("lost");
+    CHECK(take_values(world, push, worker) == Frames{"kept", "lost"});
+    world.mesh.kill(2);
+    world.mesh.put_back(2, older_disk);
+    world.mesh.start(2);
+    produce("new");
+    CHECK(take_values(world, push, worker) == Frames{"new"});
+}
+
 }  // namespace
 }  // namespace sedge::gateway
