@@ -17,6 +17,7 @@ sedge_batch(schema_codec schema/codec)
 sedge_batch(core_base node/core/base node/core/compaction node/core/journal node/core/keys node/core/peer)
 sedge_batch(core_log node/core/log)
 sedge_batch(core_replication node/core/replication)
+sedge_batch(core_requests node/core/requests)
 sedge_batch(core_broker node/core/*.cc node/core/dispatch node/core/requests/many node/core/access/authorizer.cc
     node/core/access/user_directory.cc)
 sedge_batch(core_groups COLD node/core/groups)

@@ -3,7 +3,7 @@
 #include "node/core/groups/transactions/transaction_messages.h"
 #include "node/core/groups/transactions/transaction_records.h"
 #include "node/core/groups/transactions/transaction_table.h"
-#include "node/core/requests/forward_messages.h"
+#include "node/core/requests/forwarding/forward_messages.h"
 #include "tests/fuzz/fuzz_input.h"
 
 using namespace sedge;

@@ -13,7 +13,7 @@
 
 #include "node/core/keys/key_lookups.h"
 #include "node/core/log/retention/log_holds.h"
-#include "node/core/requests/request_router.h"
+#include "node/core/requests/forwarding/request_router.h"
 #include "schema/keys/key_order.h"
 
 namespace sedge::node {

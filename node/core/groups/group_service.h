@@ -9,7 +9,7 @@
 #include "node/core/base/part.h"
 #include "node/core/groups/group_log.h"
 #include "node/core/groups/transactions/open_transaction_watch.h"
-#include "node/core/requests/produce_service.h"
+#include "node/core/requests/produce/produce_service.h"
 #include "node/core/topics/topic_manager.h"
 
 namespace sedge::node {

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "node/core/requests/forwarder.h"
+#include "node/core/requests/forwarding/forwarder.h"
 
 namespace sedge::node {
 

@@ -13,7 +13,7 @@
 #include "node/core/health/health_notes.h"
 #include "node/core/health/health_reporter.h"
 #include "node/core/health/health_survey.h"
-#include "node/core/requests/forwarder.h"
+#include "node/core/requests/forwarding/forwarder.h"
 
 namespace sedge::node {
 

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "node/core/links/link_assignment.h"
-#include "node/core/requests/forwarder.h"
+#include "node/core/requests/forwarding/forwarder.h"
 
 namespace sedge::node {
 

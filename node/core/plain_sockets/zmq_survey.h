@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "node/core/plain_sockets/zmq_register.h"
-#include "node/core/requests/forwarder.h"
+#include "node/core/requests/forwarding/forwarder.h"
 
 namespace sedge::node {
 

@@ -14,7 +14,7 @@
 
 #include "node/core/keys/key_lookups.h"
 #include "node/core/keys/stray_keys.h"
-#include "node/core/requests/request_router.h"
+#include "node/core/requests/forwarding/request_router.h"
 #include "node/core/topics/voter_lookups.h"
 
 namespace sedge::node {

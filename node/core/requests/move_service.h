@@ -10,8 +10,8 @@
 
 #include "node/core/access/authorizer.h"
 #include "node/core/replication/moves/move_driver.h"
-#include "node/core/requests/forwarder.h"
-#include "node/core/requests/request_router.h"
+#include "node/core/requests/forwarding/forwarder.h"
+#include "node/core/requests/forwarding/request_router.h"
 #include "node/core/topics/topic_proposer.h"
 
 namespace sedge::node {

@@ -5,8 +5,8 @@
 #include <map>
 #include <string>
 
-#include "node/core/requests/fetch_service.h"
-#include "node/core/requests/request_router.h"
+#include "node/core/requests/fetch/fetch_service.h"
+#include "node/core/requests/forwarding/request_router.h"
 #include "node/core/topics/mqtt_rules.h"
 
 namespace sedge::node {

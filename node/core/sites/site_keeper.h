@@ -9,7 +9,7 @@
 
 #include "node/core/cluster/stored_register.h"
 #include "node/core/journal/write_queue.h"
-#include "node/core/requests/forwarder.h"
+#include "node/core/requests/forwarding/forwarder.h"
 #include "node/core/sites/site_table.h"
 
 namespace sedge::node {

@@ -4,7 +4,7 @@
 #include <array>
 
 #include "node/core/peer/peer_envelope.h"
-#include "node/core/requests/forward_messages.h"
+#include "node/core/requests/forwarding/forward_messages.h"
 
 namespace sedge::sim {
 namespace {

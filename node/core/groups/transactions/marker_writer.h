@@ -11,7 +11,7 @@
 #include "node/core/groups/transactions/transaction_messages.h"
 #include "node/core/replication/partition_directory.h"
 #include "node/core/replication/replica_manager.h"
-#include "node/core/requests/abort_fence.h"
+#include "node/core/requests/produce/abort_fence.h"
 
 namespace sedge::node {
 

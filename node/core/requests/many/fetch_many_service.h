@@ -20,11 +20,11 @@
 #include "node/core/base/core_context.h"
 #include "node/core/base/part.h"
 #include "node/core/keys/link_cycles.h"
-#include "node/core/requests/fetch_service.h"
+#include "node/core/requests/fetch/fetch_service.h"
+#include "node/core/requests/forwarding/request_router.h"
 #include "node/core/requests/many/gathered_fetch.h"
 #include "node/core/requests/many/partition_watches.h"
 #include "node/core/requests/many/parts.h"
-#include "node/core/requests/request_router.h"
 
 namespace sedge::node {
 

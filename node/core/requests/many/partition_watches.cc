@@ -1,6 +1,6 @@
 #include "node/core/requests/many/partition_watches.h"
 
-#include "node/core/requests/fetch_presenter.h"
+#include "node/core/requests/fetch/fetch_presenter.h"
 
 namespace sedge::node {
 

@@ -12,10 +12,10 @@
 #include "node/core/access/authorizer.h"
 #include "node/core/peer/responder.h"
 #include "node/core/requests/client_facts.h"
-#include "node/core/requests/forwarder.h"
+#include "node/core/requests/forwarding/forwarder.h"
+#include "node/core/requests/forwarding/request_router.h"
 #include "node/core/requests/many/part_batches.h"
-#include "node/core/requests/produce_service.h"
-#include "node/core/requests/request_router.h"
+#include "node/core/requests/produce/produce_service.h"
 
 namespace sedge::node {
 

@@ -1,7 +1,7 @@
 #include "node/core/log/conversion/batch_converter.h"
 
 #include "node/core/log/batch_walk.h"
-#include "node/core/requests/fetch_presenter.h"
+#include "node/core/requests/fetch/fetch_presenter.h"
 #include "tests/unit/schema/random_batches.h"
 
 namespace sedge::node {

@@ -2,7 +2,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "node/core/requests/fetch_waiters.h"
+#include "node/core/requests/fetch/fetch_waiters.h"
 #include "node/core/log/recent_cache.h"
 
 using namespace sedge;

@@ -1,7 +1,7 @@
 // Requests that arrive late, and transactions whose records are to be dropped, on three nodes.
 #include "node/core/base/feature_level.h"
 #include "node/core/base/mesh_limits.h"
-#include "node/core/requests/forward_fence.h"
+#include "node/core/requests/forwarding/forward_fence.h"
 #include "node/core/requests/sender_order.h"
 #include "schema/record_batch.h"
 #include "tests/unit/core/support/three_nodes.h"

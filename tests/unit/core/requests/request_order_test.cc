@@ -2,7 +2,7 @@
 #include <catch2/catch.hpp>
 
 #include "node/core/groups/commit_order.h"
-#include "node/core/requests/peer_clock.h"
+#include "node/core/requests/forwarding/peer_clock.h"
 
 namespace sedge::node {
 namespace {

@@ -1,4 +1,4 @@
-#include "node/core/requests/peer_clock.h"
+#include "node/core/requests/forwarding/peer_clock.h"
 
 #include <algorithm>
 

@@ -9,7 +9,7 @@
 #include "node/core/log/conversion/batch_converter.h"
 #include "node/core/log/conversion/version_1_cache.h"
 #include "node/core/log/plain_records.h"
-#include "node/core/requests/fetch_waiters.h"
+#include "node/core/requests/fetch/fetch_waiters.h"
 
 namespace sedge::node {
 

@@ -1,4 +1,4 @@
-#include "node/core/requests/lingering_produces.h"
+#include "node/core/requests/produce/lingering_produces.h"
 
 #include <algorithm>
 #include <cassert>

@@ -1,4 +1,4 @@
-#include "node/core/requests/fetch_waiters.h"
+#include "node/core/requests/fetch/fetch_waiters.h"
 
 #include <algorithm>
 

@@ -7,7 +7,7 @@
 
 #include <optional>
 
-#include "node/core/requests/client_batch.h"
+#include "node/core/requests/produce/client_batch.h"
 #include "schema/request_stamp.h"
 
 namespace sedge::node {

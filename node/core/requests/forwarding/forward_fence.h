@@ -11,7 +11,7 @@
 
 #include "node/core/cluster/cluster.h"
 #include "node/core/peer/peer_sender.h"
-#include "node/core/requests/peer_clock.h"
+#include "node/core/requests/forwarding/peer_clock.h"
 
 namespace sedge::node {
 

@@ -1,4 +1,4 @@
-#include "node/core/requests/fetch_service.h"
+#include "node/core/requests/fetch/fetch_service.h"
 
 #include <algorithm>
 #include <cassert>

@@ -1,4 +1,4 @@
-#include "node/core/requests/fetch_presenter.h"
+#include "node/core/requests/fetch/fetch_presenter.h"
 
 #include <algorithm>
 #include <string>

@@ -1,4 +1,4 @@
-#include "node/core/requests/forwarder.h"
+#include "node/core/requests/forwarding/forwarder.h"
 
 #include <algorithm>
 #include <cassert>

@@ -1,4 +1,4 @@
-#include "node/core/requests/copy_rules.h"
+#include "node/core/requests/produce/copy_rules.h"
 
 #include <algorithm>
 #include <utility>

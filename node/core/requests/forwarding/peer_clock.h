@@ -7,7 +7,7 @@
 
 #include <cstdint>
 
-#include "node/core/requests/forward_messages.h"
+#include "node/core/requests/forwarding/forward_messages.h"
 
 namespace sedge::node {
 

@@ -1,4 +1,4 @@
-#include "node/core/requests/request_router.h"
+#include "node/core/requests/forwarding/request_router.h"
 
 #include <algorithm>
 

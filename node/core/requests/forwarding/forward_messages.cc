@@ -1,4 +1,4 @@
-#include "node/core/requests/forward_messages.h"
+#include "node/core/requests/forwarding/forward_messages.h"
 
 #include <algorithm>
 #include <array>

@@ -8,7 +8,7 @@
 #include "node/core/journal/write_queue.h"
 #include "node/core/log/catalogue.h"
 #include "node/core/replication/partition_directory.h"
-#include "node/core/requests/forwarder.h"
+#include "node/core/requests/forwarding/forwarder.h"
 #include "schema/request.h"
 
 namespace sedge::node {

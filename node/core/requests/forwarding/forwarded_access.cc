@@ -1,4 +1,4 @@
-#include "node/core/requests/forwarded_access.h"
+#include "node/core/requests/forwarding/forwarded_access.h"
 
 #include <utility>
 

@@ -1,4 +1,4 @@
-#include "node/core/requests/writer_stamp.h"
+#include "node/core/requests/produce/writer_stamp.h"
 
 #include <algorithm>
 

@@ -21,8 +21,8 @@
 #include "node/core/cluster/cluster.h"
 #include "node/core/peer/peer_sender.h"
 #include "node/core/peer/responder.h"
-#include "node/core/requests/forward_fence.h"
-#include "node/core/requests/forwarded_access.h"
+#include "node/core/requests/forwarding/forward_fence.h"
+#include "node/core/requests/forwarding/forwarded_access.h"
 #include "schema/request.h"
 
 namespace sedge::node {

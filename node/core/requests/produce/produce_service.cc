@@ -1,4 +1,4 @@
-#include "node/core/requests/produce_service.h"
+#include "node/core/requests/produce/produce_service.h"
 
 #include <cassert>
 #include <string>
@@ -8,7 +8,7 @@
 #include "node/core/base/frames.h"
 #include "node/core/log/lost_batches.h"
 #include "node/core/requests/offset_gaps.h"
-#include "node/core/requests/writer_stamp.h"
+#include "node/core/requests/produce/writer_stamp.h"
 #include "node/core/topics/internal_topics.h"
 #include "schema/keys/key_order.h"
 #include "schema/msgpack.h"

@@ -1,4 +1,4 @@
-#include "node/core/requests/abort_fence.h"
+#include "node/core/requests/produce/abort_fence.h"
 
 namespace sedge::node {
 

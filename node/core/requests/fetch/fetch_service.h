@@ -28,8 +28,8 @@
 #include "node/core/replication/partition_directory.h"
 #include "node/core/replication/replica_listeners.h"
 #include "node/core/replication/replica_manager.h"
-#include "node/core/requests/fetch_presenter.h"
-#include "node/core/requests/fetch_waiters.h"
+#include "node/core/requests/fetch/fetch_presenter.h"
+#include "node/core/requests/fetch/fetch_waiters.h"
 #include "node/core/topics/topic_listener.h"
 #include "schema/request.h"
 

@@ -1,4 +1,4 @@
-#include "node/core/requests/forward_fence.h"
+#include "node/core/requests/forwarding/forward_fence.h"
 
 #include <algorithm>
 #include <utility>

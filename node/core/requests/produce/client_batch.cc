@@ -1,4 +1,4 @@
-#include "node/core/requests/client_batch.h"
+#include "node/core/requests/produce/client_batch.h"
 
 #include <algorithm>
 #include <string>

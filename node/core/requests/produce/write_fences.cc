@@ -1,4 +1,4 @@
-#include "node/core/requests/write_fences.h"
+#include "node/core/requests/produce/write_fences.h"
 
 #include <cassert>
 #include <utility>
