@@ -241,6 +241,14 @@ def test_a_restore_merges_with_what_connected_devices_have_written(lost_site):
     assert Device("viewer").connect(new).subscribe("#").payloads(2) == [b"new", b"queued"]
 
 
+def test_subscribers_of_the_new_node_get_no_restored_records(lost_site):
+    backup, _, new = lost_site
+    viewer, absent = Device("viewer").connect(new).subscribe("plant/#"), absent_subscriber(new, "plant/#", "absent")
+    Sedge(new).run("restore", backup)
+    viewer.publish("plant/boiler", "end")
+    assert viewer.until() == [] and absent.connect(new).until() == []
+
+
 def test_a_restore_under_other_names_leaves_the_site_alone(lost_site):
     backup, _, new = lost_site
     Sedge(new).run("restore", backup, "--as", "old.{topic}")

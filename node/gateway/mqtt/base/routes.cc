@@ -7,6 +7,11 @@
 #include "schema/mqtt/topic_names.h"
 
 namespace sedge::gateway::mqtt {
+namespace {
+
+bool is_restored_seam(const Routes::StoredSeam& seam) { return seam.node.starts_with(sedge::mqtt::kRestoredSeamMark); }
+
+}  // namespace
 
 // A record that belongs to no rule has the MQTT topic TOPIC/KEY.
 bool may_hold(std::span<const MqttRule> rules, std::string_view topic, std::string_view filter) {
@@ -51,11 +56,8 @@ void Routes::on_record(const SessionKey& key, std::optional<ByteView> value) {
     if (seam.has_value() == (known != seams_.end())) return;
     if (seam && value) {
         seams_.push_back({std::string(node), key.ballot, version_ + 1, value->size(), std::move(*seam)});
-        const auto is_restored = [](const StoredSeam& each) {
-            return each.node.starts_with(sedge::mqtt::kRestoredSeamMark);
-        };
-        if (!std::ranges::is_partitioned(seams_, is_restored)) {
-            std::stable_partition(seams_.begin(), seams_.end(), is_restored);
+        if (!std::ranges::is_partitioned(seams_, is_restored_seam)) {
+            std::stable_partition(seams_.begin(), seams_.end(), is_restored_seam);
             for (StoredSeam& each : seams_) each.number = ++version_;
         }
     } else {
@@ -119,11 +121,12 @@ bool Routes::has_moved_from(std::string_view topic, std::string_view name) const
 }
 
 const std::vector<TopicOffsets>* Routes::first_ends_for(std::string_view topic,
-                                                        std::span<const std::string_view> filters) const {
+                                                        std::span<const std::string_view> filters,
+                                                        bool with_restored) const {
     const auto first = std::ranges::find_if(seams_, [&](const StoredSeam& each) {
-        return !each.has_expired && std::ranges::any_of(filters, [&](std::string_view filter) {
-            return may_hold(each.seam.rules, topic, filter);
-        });
+        if (each.has_expired || (is_restored_seam(each) && !with_restored)) return false;
+        return std::ranges::any_of(filters,
+                                   [&](std::string_view filter) { return may_hold(each.seam.rules, topic, filter); });
     });
     return first == seams_.end() ? nullptr : &first->seam.ends;
 }

@@ -61,8 +61,8 @@ class Routes {
     // Whether a change of rules has taken this MQTT topic from `topic`.
     bool has_moved_from(std::string_view topic, std::string_view name) const;
     // The ends of the first seam from which on the topic may hold messages for a filter; nullptr if there is none.
-    const std::vector<TopicOffsets>* first_ends_for(std::string_view topic,
-                                                    std::span<const std::string_view> filters) const;
+    const std::vector<TopicOffsets>* first_ends_for(std::string_view topic, std::span<const std::string_view> filters,
+                                                    bool with_restored) const;
 
   private:
     void rebuild();

@@ -122,18 +122,32 @@ bool FeedReader::awaits_partitions(const Fitting& fitting) {
 // The reader has no cursor for the topic, so it has come with a change of rules.
 const FeedReader::Offsets* FeedReader::first_seam_for(TopicFeed& feed) const {
     if (!fitting_ || fitting_->skips_seams || std::ranges::count(fitting_->missing, &feed) == 0) return nullptr;
-    return feeds_.routes().first_ends_for(feed.name(), filters_);
+    return feeds_.routes().first_ends_for(feed.name(), filters_, true);
 }
 
-// Nothing: at the end.
+bool FeedReader::is_from_this_mesh(const Offsets& start) const {
+    return std::ranges::any_of(start, [this](const TopicOffsets& each) {
+        const TopicFeed* feed = feeds_.find(each.topic);
+        return feed != nullptr && feed->is_own_tag(each.tag);
+    });
+}
+
+// Nothing: at the end. Only a reader that has come with a restore is owed the records behind the backup's seams.
 std::optional<std::uint64_t> FeedReader::start_in(const TopicFeed& feed, std::uint32_t partition,
                                                   const Offsets* seam) const {
-    std::optional<std::uint64_t> by_seam, lowest;
-    if (seam != nullptr) by_seam = feed.offset_in(*seam, partition).value_or(feed.own_start(partition));
-    if (!fitting_ || fitting_->starts.empty()) return by_seam;
+    const auto by_seam = [&](bool is_restored) -> std::optional<std::uint64_t> {
+        if (seam == nullptr) return std::nullopt;
+        const std::uint64_t own_start = feed.own_start(partition);
+        const std::uint64_t first = feed.offset_in(*seam, partition).value_or(own_start);
+        if (is_restored || first >= own_start) return first;
+        const Offsets* own = feeds_.routes().first_ends_for(feed.name(), filters_, false);
+        return own != nullptr ? std::min(own_start, feed.offset_in(*own, partition).value_or(own_start)) : own_start;
+    };
+    if (!fitting_ || fitting_->starts.empty()) return by_seam(false);
+    std::optional<std::uint64_t> lowest;
     for (const Offsets& each : fitting_->starts) {
         std::optional<std::uint64_t> start = feed.offset_in(each, partition);
-        if (!start) start = by_seam;
+        if (!start) start = by_seam(!is_from_this_mesh(each));
         if (start) lowest = std::min(lowest.value_or(*start), *start);
     }
     return lowest;

@@ -136,6 +136,7 @@ class FeedReader {
     void detach_all_but(const std::vector<TopicFeed*>& needed);
     std::optional<std::uint64_t> start_in(const TopicFeed& feed, std::uint32_t partition, const Offsets* seam) const;
     const Offsets* first_seam_for(TopicFeed& feed) const;
+    bool is_from_this_mesh(const Offsets& start) const;
     Attachment* find(std::string_view topic);
     void add_doubts(Attachment& attachment, std::uint32_t partition, const Offsets* seam);
     bool settle_doubts(Attachment& attachment, std::uint32_t partition);

@@ -39,6 +39,8 @@ class TopicFeed {
     // Whether the topic is known, which all that follows requires, except request_ends(). A task may wait() for it.
     bool need();
     std::uint64_t tag() const { return tag_; }
+    // Also from before a restore has filled the topic; but not an ancestor's.
+    bool is_own_tag(std::uint64_t tag) const { return tag == tag_ || tag == id_tag_; }
     std::uint32_t partitions() const { return static_cast<std::uint32_t>(partitions_.size()); }
     // Whether a stored cursor names partitions, or a restore, that this node has not heard of yet. A task may wait().
     bool awaits_partitions(std::uint64_t tag, std::size_t count) { return topic_.awaits_partitions(tag, count); }
