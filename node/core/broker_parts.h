@@ -67,28 +67,11 @@ struct Broker::Parts {
         retention.connect(links.holds());
         compactor.connect(links.holds(), tombstones);
         limits.connect(sites);
-        reporter.connect({&integrity,
-                          &reclaimer,
-                          &compactor,
-                          &retention,
-                          &shell_problems,
-                          &topics,
-                          &voters,
-                          &fencing,
-                          &incarnations,
-                          &epochs,
-                          &replicas.elections(),
-                          &member_health,
-                          &replicas,
-                          &partition_health,
-                          &balancer,
-                          &groups,
-                          &links,
-                          &mqtt_rules,
-                          &plain_sockets,
-                          &stream,
-                          &limits,
-                          &sites});
+        reporter.connect(
+            {&integrity,     &reclaimer,     &compactor,        &retention, &shell_problems, &topics,
+             &voters,        &fencing,       &incarnations,     &epochs,    &recovery,       &replicas.elections(),
+             &member_health, &replicas,      &partition_health, &balancer,  &groups,         &links,
+             &mqtt_rules,    &plain_sockets, &stream,           &limits,    &sites});
     }
     // The parts refer to each other.
     Parts(const Parts&) = delete;

@@ -26,6 +26,12 @@ def two(new_node):
     return Mesh(new_node, 2).start()
 
 
+def test_a_voter_that_was_stopped_is_named(new_node):
+    first, _, stopped = Mesh(new_node, 3).start().nodes
+    stopped.stop()
+    assert "may need its vote" in advice(first, "node_stopped", stopped.options[1])
+
+
 def test_two_nodes_that_lose_the_one_that_votes(two):
     voter, other = two.nodes
     sedge = Sedge(other, timeout=PATIENCE)

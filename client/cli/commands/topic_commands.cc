@@ -141,6 +141,8 @@ int topic_recover(const Context& context, const TopicArguments& arguments) {
         text += "partition " + std::to_string(each.partition.value) + " goes on at node " + printable(each.node);
         if (each.lost_to > each.lost_from)
             text += "; offsets " + std::to_string(each.lost_from.value) + " to " + std::to_string(each.lost_to.value - 1) + " are lost";
+        else if (!arguments.damaged)
+            text += "; any records that it had from offset " + std::to_string(each.lost_from.value) + " on are lost";
         text += "\n";
     }
     return print(text.empty() ? "nothing to recover: in-sync replicas are available\n" : text) ? kDone : kLeftUndone;

@@ -10,6 +10,10 @@
 #include "node/core/base/feature_level.h"
 
 namespace sedge::node {
+
+// How long health tells of a loss that has left no trace in the logs.
+inline constexpr std::uint64_t kLossNoticeMs = 86'400'000;
+
 namespace health_table {
 
 enum class Severity : std::uint8_t {
@@ -59,6 +63,7 @@ inline constexpr std::array kRows{
     HealthRow{"other_mesh", Severity::problem, Witness::node, Names::nothing},
     HealthRow{"node_too_old", Severity::problem, Witness::mesh, Names::nothing},
     HealthRow{"clock_off", Severity::problem, Witness::mesh, Names::nothing, true},
+    HealthRow{"node_stopped", Severity::notice, Witness::mesh, Names::nothing, false, kFeatureLevel4},
     HealthRow{"two_nodes", Severity::notice, Witness::mesh, Names::nothing},
     HealthRow{"versions_differ", Severity::notice, Witness::mesh, Names::nothing},
     HealthRow{"stream_blocked", Severity::notice, Witness::node, Names::nothing},
@@ -83,6 +88,7 @@ inline constexpr std::array kRows{
     HealthRow{"replica_damaged", Severity::problem, Witness::node, Names::subject_topic, true},
     HealthRow{"replicas_differ", Severity::problem, Witness::node, Names::subject_topic},
     HealthRow{"records_damaged", Severity::problem, Witness::mesh, Names::subject_topic, true},
+    HealthRow{"log_end_lost", Severity::notice, Witness::several, Names::subject_topic, false, kFeatureLevel4},
     HealthRow{"offsets_reused", Severity::notice, Witness::node, Names::any_topic, false, kFeatureLevel4},
     HealthRow{"records_lost", Severity::notice, Witness::several, Names::subject_topic},
     HealthRow{"restore_unfinished", Severity::problem, Witness::node, Names::subject_topic},

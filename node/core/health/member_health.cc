@@ -42,6 +42,13 @@ void MemberHealth::add_member_problems(const std::vector<Member>& members, std::
                                ": start it again, or join a new node of the same name. If it is gone for good: " +
                                removal_advice(facts.name) +
                                ". If it runs, make that address reachable, or tell others a better one (--advertise)"});
+        if (each.state == MemberState::left && name_owner.id == each.id) {
+            const bool votes = cluster_.registers().voters().contains(facts.acceptor);
+            all.push_back({HealthKind("node_stopped"), facts.name,
+                           std::string("it was stopped") +
+                               (votes ? ", and the mesh may need its vote at the next failure" : "") +
+                               ": start it again. If it is gone for good: " + removal_advice(facts.name)});
+        }
         if (!each.is_living()) continue;
         if (name_owner.id != each.id)
             all.push_back(

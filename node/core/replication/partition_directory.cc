@@ -63,7 +63,12 @@ std::string PartitionDirectory::advice_without_leader(const Topic& topic, const 
         return "no node that keeps it is alive, or too few voters are: start them";
     }
     std::string names;
-    for (const Replica& each : chosen->isr) names += (names.empty() ? "" : ", ") + cluster_.name_of(each.node);
+    for (const Replica& each : chosen->isr) {
+        const std::string name = cluster_.name_of(each.node);
+        names += names.empty() ? "" : ", ";
+        names += cluster_.is_replaced_by_namesake(each.node) ? "the former disk of " : "";
+        names += name.empty() ? "a former node" : name;
+    }
     const std::string last_resort = "If their disks are lost for good: sedge topic recover " + topic.description.name +
                                     " -p " + std::to_string(partition.id.partition.value) + " --accept-loss";
     const auto is_alive = [this](const Replica& each) { return cluster_.is_alive(each.node); };

@@ -13,8 +13,6 @@
 namespace sedge::node {
 namespace {
 
-constexpr std::uint64_t kReusedOffsetsReportMs = 86'400'000;
-
 Epoch last_epoch_without_register(const Topic& topic) {
     Epoch last;
     for (const auto& partition : topic.partitions) {
@@ -60,7 +58,7 @@ void EpochKeeper::on_register(Now now, ByteView value) {
     for (const auto& [name, topic] : catalogue_.topics()) {
         if (last_epoch_without_register(*topic) != lifecycle_.epoch()) continue;
         written_too_early_.push_back(name);
-        reports_until_ms_ = now.monotonic_ms + kReusedOffsetsReportMs;
+        reports_until_ms_ = now.monotonic_ms + kLossNoticeMs;
     }
     rise_above(used);
 }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "node/core/base/errors.h"
+#include "node/core/base/health_kinds.h"
 #include "node/core/base/mesh_limits.h"
 #include "node/core/log/topic/placement.h"
 #include "node/core/log/topic/topic_register.h"
@@ -98,6 +99,17 @@ void UncleanRecovery::consider(Now now, const Topic& topic, Partition& partition
     if (recoveries_.size() >= mesh_limits::kMaxRecoveries || recoveries_.contains(partition.id)) return;
     role.candidacy.on_recovery_begun(now.monotonic_ms);
     begin(now, partition.id, 0, false);
+}
+
+void UncleanRecovery::add_problems(Now now, std::vector<HealthProblem>& all) const {
+    for (const auto& [id, until_ms] : reports_until_ms_) {
+        const Topic* topic = catalogue_.find(id);
+        if (topic == nullptr || now.monotonic_ms >= until_ms) continue;
+        all.push_back(
+            {HealthKind("log_end_lost"), topic->description.name,
+             "all in-sync replicas of a partition have lost their disks or their power. With durability=os it "
+             "has gone on from the most complete log, which may lack acknowledged records"});
+    }
 }
 
 // --- Collecting the logs' states ---
@@ -285,9 +297,12 @@ void UncleanRecovery::propose(Now now, const PartitionId& id, Replica log, Offse
             encode_partition_register(*next, bytes);
             return bytes;
         },
-        [this, id, is_over = recovery.is_over, wanted, recovered](Now, const RegisterValue& value) {
+        [this, id, is_over = recovery.is_over, wanted, recovered](Now later, const RegisterValue& value) {
             if (*is_over) return;
-            finish(id, {}, decode_partition_register(value) == wanted ? recovered : std::vector<RecoveredPartition>());
+            if (decode_partition_register(value) != wanted) return finish(id, {});
+            std::erase_if(reports_until_ms_, [&](const auto& each) { return each.second <= later.monotonic_ms; });
+            if (recoveries_.at(id).ticket == 0) reports_until_ms_[id.topic] = later.monotonic_ms + kLossNoticeMs;
+            finish(id, {}, recovered);
         },
         recovery.is_over);
 }

@@ -28,7 +28,7 @@
 
 namespace sedge::node {
 
-class UncleanRecovery final : public Part {
+class UncleanRecovery final : public Part, public ProblemSource {
   public:
     UncleanRecovery(const CoreContext& context, Cluster& cluster, const VoterManager& voters, PeerSender& peers,
                     Responder& responder);
@@ -42,6 +42,7 @@ class UncleanRecovery final : public Part {
     void on_log_state(Now now, NodeId from, const LogState& state);
     void on_tick(Now now) override;
     std::uint64_t next_tick_ms() const override;
+    void add_problems(Now now, std::vector<HealthProblem>& all) const override;
 
     // The recoveries that this node has proposed.
     std::uint64_t proposals() const { return proposals_; }
@@ -86,7 +87,8 @@ class UncleanRecovery final : public Part {
     PeerSender& peers_;
     Responder& responder_;
     std::map<PartitionId, Recovery> recoveries_;
-    std::map<std::uint64_t, ClientRequest> requests_;  // by ticket
+    std::map<std::uint64_t, ClientRequest> requests_;    // by ticket
+    std::map<TopicId, std::uint64_t> reports_until_ms_;  // of the topics that have recovered automatically
     std::uint64_t proposals_ = 0;
 };
 

@@ -108,5 +108,7 @@ TEST_CASE("with durability=os a partition goes on by itself once its in-sync log
     CHECK(!mesh.leader("t"));  // the lost one may come back
     mesh.start(mesh.lost);     // with an empty disk
     CHECK(mesh.until([&] { return mesh.in_sync(3); }, 60'000));
+    const auto health = mesh.ask(mesh.other(), ClusterHealthRequest{});
+    CHECK(has_problem(body_of<ClusterHealthResponse>(health).problems, "log_end_lost", "may lack acknowledged records"));
     CHECK(body_of<ProduceResponse>(mesh.ask(mesh.other(), plain_record("t", "next"))).offset == Offset{mesh.stored});
 }
