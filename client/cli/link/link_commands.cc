@@ -12,6 +12,7 @@
 #include "schema/remote/remote_rules.h"
 #include "schema/text/link_json.h"
 #include "schema/text/parse_time.h"
+#include "schema/topics/topic_pattern.h"
 #include "schema/util/quantity.h"
 
 namespace sedge::cli {
@@ -124,6 +125,16 @@ void warn_if_link_stalls(Admin& admin, const std::string& name) {
     }
 }
 
+// A link waits for a topic that comes later, so a mistyped name would look caught up.
+void warn_of_missing_topics(Admin& admin, const LinkDefinition& link) {
+    for (const std::string& name : link.push) {
+        if (is_topic_pattern(name)) continue;
+        if (const auto topic = admin.describe_topic(name);
+            !topic.ok() && topic.status().code == ErrorCode::unknown_topic)
+            complain("warning: there is no topic '" + name + "' to push yet");
+    }
+}
+
 // `done` and `unchanged` complete the sentence "link NAME ...".
 int print_link_change(const Context& context, const LinkResponse& change, const char* done, const char* unchanged) {
     if (!change.warning.empty()) complain("warning: " + change.warning);
@@ -149,6 +160,7 @@ int link_create(const Context& context, const LinkArguments& arguments) {
     if (!change.ok()) return report_link_failure(context, admin, "create", arguments.name, change.status());
     const int code = print_link_change(context, *change, arguments.replace ? "stored" : "created",
                                        "exists already, with this definition");
+    warn_of_missing_topics(admin, change->link);
     if (!arguments.no_wait) warn_if_link_stalls(admin, arguments.name);
     return code;
 }

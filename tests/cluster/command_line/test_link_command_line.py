@@ -33,6 +33,7 @@ def test_a_link_is_managed_through_any_node(new_node):
     create += ["--as", "oslo.{topic}", "--rate", "50KB/s", "--priority", "2", "--priority", "alarms=9", "--no-wait"]
     assert first.lines(*create) == ["link hub created"]
     assert second.json(*create)["changed"] is False
+    assert first.run(*create).stderr == b"sedge: warning: there is no topic 'alarms' to push yet\n"
     assert "--replace" in complaint(first, 1, *create[1:], "--keep-until-sent")
     assert first.json(*create, "--keep-until-sent", "--replace")["keep_until_sent"]
 
