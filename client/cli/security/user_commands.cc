@@ -64,10 +64,11 @@ std::string changed_user_text(bool is_new, const UserResponse& response, const s
     if (files) text += "Its client needs " + printable(files->secret_file) + " and the public mesh.key.\n";
     if (files && !is_new) {
         text += std::string(response.user.has_password ? "Its password and its" : "Its") +
-                " client certificates stay valid; for a stolen device, run first: sedge user revoke " + name + "\n";
+                " client certificates stay valid, unless `sedge user revoke " + name + "` has run before.\n";
     }
     if (is_new && response.user.permissions.empty()) {
-        text += "It has no permissions yet; for example: sedge acl allow " + name + " write --topic TOPIC\n";
+        text += "It has no permissions yet beside those for '*'; for example: sedge acl allow " + name +
+                " write --topic TOPIC\n";
     }
     return text;
 }
