@@ -1,6 +1,6 @@
 // `sedge mqtt rule ...`: the work.
-#include "client/cli/backup/mesh_calls.h"
 #include "client/cli/mqtt/commands.h"
+#include "client/cli/one_request.h"
 #include "client/cli/output/complaint.h"
 #include "client/cli/output/output.h"
 #include "client/cli/output/table.h"
@@ -25,23 +25,19 @@ void warn_of_backlogs(backup::MeshCalls& calls) {
 // Without `done` it prints the table of rules.
 int request_mqtt_rules(const Context& context, const RequestBody& request, const std::string& what,
                        const std::string& done, const std::string& unchanged) {
-    if (const auto cluster = backup::first_contact(context); !cluster.ok())
-        return report_failure(context, what, cluster.status());
-    Context patient = context;
-    patient.timeout_given = true;
-    backup::MeshCalls calls(patient);
-    const Reply reply = calls.call({}, request);
-    if (!reply.status.ok()) return report_failure(context, what, reply.status);
-    const auto& response = std::get<MqttRulesResponse>(reply.body);
-    if (response.changed) warn_of_backlogs(calls);
-    Table table({"FILTER", "TOPIC", "FROM"});
-    for (const auto& [list, source] : {std::pair(&response.rules, "mesh"), std::pair(&response.file_rules, "file")}) {
-        for (const MqttRule& rule : *list) table.row({rule.filter, rule.topic, source});
-    }
-    std::string text =
-        done.empty() ? table.text(context.display) : printable(response.changed ? done : unchanged) + "\n";
-    if (context.json) text = mqtt_rules_json(response, JsonStyle::indented);
-    return print(text) ? kDone : kLeftUndone;
+    const auto show = [&](backup::MeshCalls& calls, const MqttRulesResponse& response) {
+        if (response.changed) warn_of_backlogs(calls);
+        Table table({"FILTER", "TOPIC", "FROM"});
+        for (const auto& [list, source] :
+             {std::pair(&response.rules, "mesh"), std::pair(&response.file_rules, "file")}) {
+            for (const MqttRule& rule : *list) table.row({rule.filter, rule.topic, source});
+        }
+        std::string text =
+            done.empty() ? table.text(context.display) : printable(response.changed ? done : unchanged) + "\n";
+        if (context.json) text = mqtt_rules_json(response, JsonStyle::indented);
+        return print(text) ? kDone : kLeftUndone;
+    };
+    return with_response<MqttRulesResponse>(context, what, request, show);
 }
 
 }  // namespace
