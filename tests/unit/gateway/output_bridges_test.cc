@@ -245,7 +245,7 @@ TEST_CASE("PUSH repeats nothing when an older disk lacks the last epoch that it 
     world.pass(5'000);
     const auto created = std::get<TopicResponse>(world.ask(CreateTopicRequest{kTopic, 3, 1, {}}));
     const auto held =
-        std::ranges::find(created.topic.partitions, std::vector<std::string>{"n3"}, &PartitionInfo::replicas);
+        std::ranges::find(created.topic.partitions, std::vector<std::string>{"c"}, &PartitionInfo::replicas);
     const auto produce = [&](const char* value) {
         ProduceRequest request = node::plain_record(kTopic, value);
         request.partition = PartitionIndex{static_cast<std::uint32_t>(held - created.topic.partitions.begin())};

@@ -13,7 +13,7 @@ struct RestartedHolder : MeshShell {
         const auto created = ask(0, CreateTopicRequest{"t", 3, 1, {}});
         const PartitionInfo& last = body_of<TopicResponse>(created).topic.partitions.back();
         name = last.replicas.front();
-        holder = std::stoul(name.substr(1)) - 1;
+        holder = static_cast<std::size_t>(name.front() - 'a');
         pass(1'000);
         older = copy_disk(holder);
         for (int starts = 0; starts < 8; ++starts) restart();
