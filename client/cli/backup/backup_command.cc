@@ -7,6 +7,7 @@
 #include "client/cli/backup/commands.h"
 #include "client/cli/backup/partition_backup.h"
 #include "client/cli/backup/patterns.h"
+#include "client/cli/backup/read_offset.h"
 #include "client/cli/clocks.h"
 #include "schema/remote/remote_rules.h"
 #include "schema/topics/mqtt_topics.h"
@@ -324,7 +325,8 @@ void BackupRun::run_jobs(std::vector<Job>& jobs, std::uint64_t total_bytes) {
         listed.groups.clear();
         listed.group_metadata.clear();
         for (const auto& [group, committed] : *job.groups) {
-            listed.groups[group] = std::min(committed.offset, listed.end);
+            listed.groups[group] =
+                std::min(read_offset_in(listed, {committed.offset, committed.last_epoch}), listed.end);
             if (!committed.metadata.empty()) listed.group_metadata[group] = committed.metadata;
         }
     };

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "client/cli/backup/read_offset.h"
 #include "schema/mqtt/mqtt_rule.h"
 #include "schema/mqtt/stored_client.h"
 #include "schema/mqtt/topic_tags.h"
@@ -27,8 +28,11 @@ void SeamRestore::translate(mqtt::TopicOffsets& offsets) const {
         if (copy.name != offsets.topic || copy.state != CopyState::current) continue;
         const TopicAncestors ancestors = parse_ancestors(copy.restored_from).value_or(TopicAncestors());
         mqtt::TopicOffsets translated{copy.name, mqtt::tag_of(copy.id, ancestors)};
-        for (std::uint32_t partition = 0; partition < copy.partitions.size(); ++partition)
-            translated.offsets.push_back(mqtt::offset_in(translated.tag, ancestors, offsets, partition));
+        for (std::uint32_t partition = 0; partition < copy.partitions.size(); ++partition) {
+            const ReadPosition position{Offset{mqtt::offset_in(translated.tag, ancestors, offsets, partition)},
+                                        Epoch{offsets.tag == translated.tag ? offsets.epoch_of(partition) : 0}};
+            translated.offsets.push_back(read_offset_in(copy.partitions[partition], position).value);
+        }
         offsets = std::move(translated);
     }
 }

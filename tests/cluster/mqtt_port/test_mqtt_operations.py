@@ -1,5 +1,6 @@
 """What an operator does at a site whose devices stay on: rules, partitions, users, restores and outages."""
 
+import shutil
 import signal
 
 import pytest
@@ -246,7 +247,7 @@ def test_subscribers_of_the_new_node_get_no_restored_records(lost_site):
     viewer, absent = Device("viewer").connect(new).subscribe("plant/#"), absent_subscriber(new, "plant/#", "absent")
     Sedge(new).run("restore", backup)
     viewer.publish("plant/boiler", "end")
-    assert viewer.until() == [] and absent.connect(new).until() == []
+    assert [*viewer.until(), *absent.connect(new).until()] == []
 
 
 def test_a_restore_under_other_names_leaves_the_site_alone(lost_site):
@@ -255,3 +256,32 @@ def test_a_restore_under_other_names_leaves_the_site_alone(lost_site):
     assert stored(new, "old.mqtt") == [("lamp", "old")]
     assert clients(new) == {}
     assert Sedge(new).json("mqtt", "rule", "list")["rules"] == []
+
+
+@pytest.mark.parametrize("is_restored", [False, True])
+def test_absent_readers_get_the_records_that_a_new_disk_has_at_their_offsets(new_node, tmp_path, is_restored):
+    mesh = mqtt_mesh(new_node)
+    node, sedge = mesh.nodes[0], Sedge(mesh.nodes[0])
+    sedge.run("topic", "create", "plant", "-p", "3", "-r", "1")
+    sedge.run("mqtt", "rule", "add", "plant/#", "plant")
+    partition = next(each for each in range(3) if mesh.leader("plant", each) is not node)
+    holder = mesh.leader("plant", partition)
+    produce = ("produce", "plant", "-k", "plant/valve", "-p", partition)
+    sedge.run(*produce, stdin=b"lost\nlost\n")
+    assert len(sedge.lines("consume", "plant", "-g", "g", "-e")) == 2
+    panel = absent_subscriber(node, "plant/#")
+    wait_until(lambda: any("feature level 4" in each.log() for each in mesh.nodes), "the mesh has its level")
+    holder.stop()
+    holder.start()
+    sedge.run("cluster", "wait")
+    holder.stop()
+    shutil.rmtree(holder.data)
+    holder.start()
+    sedge.run("cluster", "wait")
+    sedge.run(*produce, stdin=b"1\n2\nend\n")
+    if is_restored:
+        sedge.run("backup", tmp_path / "backup")
+        node = with_mqtt(new_node(name="new")).start()
+        Sedge(node).run("restore", tmp_path / "backup", "-r", "1")
+    assert [each.payload for each in panel.connect(node).until()] == [b"1", b"2"]
+    assert Sedge(node).run("consume", "plant", "-g", "g", "-e", ok=is_restored).stdout == b"1\n2\nend\n"
