@@ -116,6 +116,7 @@ std::uint64_t ConsumerSession::send_due_fetches(std::uint64_t now_ms) {
 
 void ConsumerSession::on_position(PartitionIndex index, ReadPosition position) {
     Partition& partition = partitions_.at(index);
+    if (partition.handed_out && position.next < partition.handed_out->next) ++counters_.rewinds;
     partition.generation = ++last_generation_;
     partition.handed_out = position;
     partition.unacknowledged.clear();

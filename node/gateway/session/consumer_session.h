@@ -46,6 +46,7 @@ class ConsumerSession final : private PartitionFetcher::Owner {
     struct Counters {
         std::uint64_t discontinuities = 0;  // times that records were skipped, or a log had changed
         std::string last_discontinuity;
+        std::uint64_t rewinds = 0;  // times that a log had lost records that were handed out
     };
     struct Progress {
         ReadPosition acknowledged;

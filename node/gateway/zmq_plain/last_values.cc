@@ -1,11 +1,23 @@
 #include "node/gateway/zmq_plain/last_values.h"
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
 #include "node/gateway/zmq_plain/message_format.h"
 
 namespace sedge::gateway {
+namespace {
+
+bool has_same_frames(const OutgoingMessage& one, const OutgoingMessage& other) {
+    if (one.frames() != other.frames()) return false;
+    for (std::size_t i = 0; i < one.frames(); ++i) {
+        if (!std::ranges::equal(one.frame(i), other.frame(i))) return false;
+    }
+    return true;
+}
+
+}  // namespace
 
 LastValues::LastValues(RequestChannel& channel) : hello_(channel) {
     hello_.start(HelloRequest{}, [this](const Reply& reply) {
@@ -18,6 +30,31 @@ void LastValues::on_topic(const TopicLayout& layout) {
     values_.clear();
     bytes_ = 0;
     stall_.reset();
+}
+
+void LastValues::start_over(std::map<PartitionIndex, Offset> news_from) {
+    told_ = std::exchange(values_, {});
+    news_from_ = std::move(news_from);
+    bytes_ = 0;
+    stall_.reset();
+    is_live_ = false;
+}
+
+std::vector<LastValues::Correction> LastValues::on_live() {
+    is_live_ = true;
+    std::vector<Correction> corrections;
+    if (std::exchange(news_from_, {}).empty()) return corrections;
+    for (const auto& [key, value] : values_) {
+        if (!value.message) continue;
+        const auto told = told_.extract(key);
+        const std::optional<OutgoingMessage> former = told ? told.mapped().message : std::nullopt;
+        if (!former || !has_same_frames(*former, *value.message)) corrections.push_back({key, *value.message});
+    }
+    for (const auto& [key, told] : told_) {
+        if (told.message) corrections.push_back({key, message_for({0, as_bytes(key), {}, {}}, told_), true});
+    }
+    told_.clear();
+    return corrections;
 }
 
 std::size_t LastValues::bytes_of(std::string_view key, const Value& value) {
@@ -45,8 +82,12 @@ bool LastValues::depends_on_layout(const ConsumedRecord& consumed, const std::op
 }
 
 OutgoingMessage LastValues::message_for(const RecordView& record) const {
-    const auto deleted = record.key && !record.value ? values_.find(as_text(*record.key)) : values_.end();
-    if (deleted == values_.end()) return message_of({}, record);
+    return message_for(record, is_live_ ? values_ : told_);
+}
+
+OutgoingMessage LastValues::message_for(const RecordView& record, const Values& values) {
+    const auto deleted = record.key && !record.value ? values.find(as_text(*record.key)) : values.end();
+    if (deleted == values.end()) return message_of({}, record);
     const Value& last = deleted->second;
     if (!last.message || last.delimiter_bytes == 0) return message_of({}, record);
     return OutgoingMessage(std::array{last.message->frame(0).first(deleted->first.size() + last.delimiter_bytes)});
@@ -55,7 +96,9 @@ OutgoingMessage LastValues::message_for(const RecordView& record) const {
 bool LastValues::add(std::uint64_t now_ms, const ConsumedRecord& consumed, const std::optional<RecordOrigin>& origin,
                      const OutgoingMessage& message) {
     const RecordView& record = consumed.record;
-    if (!record.key) return true;
+    const auto news = news_from_.find(consumed.ticket.partition);
+    const bool is_news = is_live_ || (news != news_from_.end() && consumed.ticket.offset >= news->second);
+    if (!record.key) return is_news;
     const std::string_view key = as_text(*record.key);
     Value value{sighting_of(consumed.ticket.partition, record, origin),
                 record.value ? std::optional(message) : std::nullopt,
@@ -65,9 +108,10 @@ bool LastValues::add(std::uint64_t now_ms, const ConsumedRecord& consumed, const
         bytes_ -= bytes_of(key, known->second);
         values_.erase(known);
     }
+    if (is_news && !is_live_ && !stall_) told_.insert_or_assign(std::string(key), value);
     if (!record.value && !layout_.has_grown &&
         !is_stray_key(*record.key, layout_.partition_counts, value.sighting.partition))
-        return true;
+        return is_news;
     if (bytes_ + bytes_of(key, value) <= kMaxBytes) {
         bytes_ += bytes_of(key, value);
         values_.emplace(key, std::move(value));
@@ -77,7 +121,7 @@ bool LastValues::add(std::uint64_t now_ms, const ConsumedRecord& consumed, const
                   "entry's keys, or "
                   "delete keys, compact the topic and restart the node"};
     }
-    return true;
+    return is_news;
 }
 
 std::optional<LastValues::Found> LastValues::find(std::string_view prefix,

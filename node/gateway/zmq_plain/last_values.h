@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "node/gateway/session/consumer_session.h"
 #include "node/gateway/zmq_plain/outgoing_message.h"
@@ -23,17 +24,26 @@ class LastValues {
         const OutgoingMessage* message = nullptr;
     };
 
+    struct Correction {
+        std::string key;
+        OutgoingMessage message;
+        bool is_deletion = false;
+    };
+
     explicit LastValues(RequestChannel& channel);
 
     void on_topic(const TopicLayout& layout);
-    // The topic has been read to its end once.
-    void on_live() { is_live_ = true; }
+    // A log has lost its end, and with it values and deletions. The topic is read again, in which the records from
+    // `news_from` on are new to the subscribers.
+    void start_over(std::map<PartitionIndex, Offset> news_from);
+    // The topic has been read to its end. Returns what subscribers lack after start_over().
+    std::vector<Correction> on_live();
     bool is_live() const { return is_live_; }
     // A deletion gets the shape of the message that it deletes, so that the same subscriptions match.
     OutgoingMessage message_for(const RecordView& record) const;
     // Whether a growth that the layout does not show yet could change the result of add().
     bool depends_on_layout(const ConsumedRecord& consumed, const std::optional<RecordOrigin>& origin) const;
-    // Takes each partition's records in their order. False if a record in another partition has replaced this one.
+    // Takes each partition's records in their order. True if subscribers are to get the record.
     bool add(std::uint64_t now_ms, const ConsumedRecord& consumed, const std::optional<RecordOrigin>& origin,
              const OutgoingMessage& message);
     // Of the messages that begin with `prefix`, the one with the lowest key above `after`.
@@ -50,12 +60,15 @@ class LastValues {
     using Values = std::map<std::string, Value, std::less<>>;
 
     static std::size_t bytes_of(std::string_view key, const Value& value);
+    static OutgoingMessage message_for(const RecordView& record, const Values& values);
     bool replaces(ByteView key, const KeySighting& one, const KeySighting& other) const;
 
     RequestChannel::Call hello_;
     std::uint64_t own_mesh_ = 0;
     TopicLayout layout_;
     Values values_;
+    Values told_;  // from start_over() until on_live(): what the subscribers have
+    std::map<PartitionIndex, Offset> news_from_;
     std::size_t bytes_ = 0;
     std::optional<Stall> stall_;
     bool is_live_ = false;

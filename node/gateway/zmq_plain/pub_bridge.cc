@@ -30,11 +30,29 @@ PubBridge::PubBridge(RequestChannel& channel, PeerSocket& socket, const ZmqEntry
 
 std::uint64_t PubBridge::poll(std::uint64_t now_ms, std::uint64_t /*wall_ms*/) {
     const bool has_more = last_values_ && subscriptions_.receive(socket_);
+    if (last_values_ && last_values_->is_live() && followed_rewinds_ != consumer_.counters().rewinds) start_over();
     const bool has_fetched_topic = last_values_ && !last_values_->is_live() && consumer_.has_reached_ends();
     std::uint64_t next_ms = publish_available(now_ms);
-    if (has_fetched_topic && next_ms == kNeverMs) last_values_->on_live();
+    if (has_fetched_topic && next_ms == kNeverMs) go_live();
     if (last_values_ && last_values_->is_live()) next_ms = std::min(next_ms, send_last_values(now_ms));
     return std::min(has_more ? now_ms : next_ms, consumer_.poll(now_ms));
+}
+
+void PubBridge::start_over() {
+    followed_rewinds_ = consumer_.counters().rewinds;
+    std::map<PartitionIndex, Offset> news_from;
+    for (const PartitionIndex index : consumer_.assignment()) {
+        news_from[index] = consumer_.progress(index).value_or(ConsumerSession::Progress{}).acknowledged.next;
+        consumer_.unassign(index);
+        consumer_.assign(index, std::nullopt);
+    }
+    if (last_values_) last_values_->start_over(std::move(news_from));
+}
+
+void PubBridge::go_live() {
+    if (!last_values_) return;
+    for (const LastValues::Correction& each : last_values_->on_live())
+        publish(each.message, {0, as_bytes(each.key), each.is_deletion ? std::nullopt : std::optional(ByteView()), {}});
 }
 
 std::uint64_t PubBridge::publish_available(std::uint64_t now_ms) {
@@ -69,8 +87,7 @@ std::size_t PubBridge::take(std::uint64_t now_ms, const ConsumedRecord& consumed
         const OutgoingMessage message =
             last_values_ ? last_values_->message_for(consumed.record) : message_of({}, consumed.record);
         bytes = message.size_bytes();
-        if (!last_values_ || (last_values_->add(now_ms, consumed, origin, message) && last_values_->is_live()))
-            publish(message, consumed.record);
+        if (!last_values_ || last_values_->add(now_ms, consumed, origin, message)) publish(message, consumed.record);
     }
     consumer_.acknowledge(consumed.ticket);
     return bytes;

@@ -41,6 +41,8 @@ class PubBridge final : public Bridge {
         KeyRecord stored;
     };
 
+    void start_over();
+    void go_live();
     std::uint64_t publish_available(std::uint64_t now_ms);
     // Returns the bytes of the record's message.
     std::size_t take(std::uint64_t now_ms, const ConsumedRecord& consumed, const std::optional<RecordOrigin>& origin);
@@ -58,6 +60,7 @@ class PubBridge final : public Bridge {
     std::vector<Queue> queues_;
     std::size_t queued_bytes_ = 0;
     std::optional<std::uint64_t> pacing_since_ms_;
+    std::uint64_t followed_rewinds_ = 0;
     std::uint64_t published_records_ = 0;
     std::uint64_t overflowed_messages_ = 0;
 };

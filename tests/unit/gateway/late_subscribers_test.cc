@@ -62,6 +62,37 @@ TEST_CASE("last values come for each subscription, by the first frame, and from 
         CHECK_THAT(each.front(), Catch::EndsWith("new"));
 }
 
+TEST_CASE("last values go back with a log that has lost its end", "[late_subscribers]") {
+    BridgedMesh world(3);
+    world.pass(5'000);
+    const auto created = std::get<TopicResponse>(world.ask(CreateTopicRequest{kTopic, 3, 1, {}}));
+    const auto held =
+        std::ranges::find(created.topic.partitions, std::vector<std::string>{"c"}, &PartitionInfo::replicas);
+    const auto put = [&](const char* key, const char* value) {
+        ProduceRequest request = node::plain_record(kTopic, value);
+        request.key = as_bytes(key);
+        request.partition = held->partition;
+        world.pass(3'000);
+        world.ask(request);
+    };
+    FakeSocket& pub = add_publisher(world, "").socket;
+    const PeerId peer = add_subscriber(pub, {""});
+    put("limit", "5");
+    put("valve", "closed");
+    const auto older_disk = world.mesh.copy_disk(2);
+    put("valve", "open");
+    put("alarm", "on");
+    REQUIRE(messages_for(world, pub, peer).size() == 4);
+    world.mesh.kill(2);
+    world.mesh.put_back(2, older_disk);
+    world.mesh.start(2);
+    world.pass(10'000);
+    put("pump", "on");
+    CHECK(messages_for(world, pub, peer) == std::vector<Frames>{{"valve", "closed"}, {"alarm", ""}, {"pump", "on"}});
+    CHECK(messages_for(world, pub, add_subscriber(pub, {""})) ==
+          std::vector<Frames>{{"limit", "5"}, {"pump", "on"}, {"valve", "closed"}});
+}
+
 TEST_CASE("no change is lost to a wrong clock right after a growth", "[late_subscribers]") {
     constexpr std::size_t kKeys = 40;
     BridgedMesh world(1);
