@@ -4,6 +4,7 @@
 #include <map>
 #include <thread>
 
+#include "client/admin.h"
 #include "client/cli/backup/mesh_calls.h"
 #include "client/cli/clocks.h"
 #include "client/cli/mqtt/commands.h"
@@ -11,6 +12,7 @@
 #include "client/cli/output/output.h"
 #include "client/cli/output/table.h"
 #include "client/producer.h"
+#include "schema/mqtt/mqtt_rule.h"
 #include "schema/mqtt/retained_record.h"
 #include "schema/mqtt/topic_names.h"
 #include "schema/text/mqtt_json.h"
@@ -37,9 +39,12 @@ class MqttMessages {
     const mqtt::RetainedListing& listing() const { return listing_; }
     // A node retains a record a moment after it is stored. False if the listing has not changed for all names by then.
     bool await_listing(const std::string& filter, std::vector<std::string> names, std::string_view value);
+    // False if an open transaction keeps records, which may be retained ones, from the listing.
+    bool await_transactions(const std::string& filter);
 
   private:
     Reply call(const RequestBody& request);
+    std::vector<std::string> topics_reached_by(const std::string& filter);
 
     const Context& context_;
     backup::MeshCalls mesh_;
@@ -109,6 +114,44 @@ bool MqttMessages::await_listing(const std::string& filter, std::vector<std::str
     return true;
 }
 
+// A user that may not list the rules learns the topic of one name that matches.
+std::vector<std::string> MqttMessages::topics_reached_by(const std::string& filter) {
+    const Reply listed = call(ListMqttRulesRequest{});
+    if (listed.status.ok()) {
+        const auto& response = std::get<MqttRulesResponse>(listed.body);
+        std::vector<MqttRule> rules = response.rules;
+        rules.insert(rules.end(), response.file_rules.begin(), response.file_rules.end());
+        const std::vector<std::string_view> topics = mqtt::topics_for_filter(rules, filter);
+        return {topics.begin(), topics.end()};
+    }
+    std::string name = filter;
+    std::ranges::replace_if(
+        name, [](char each) { return each == '+' || each == '#'; }, '_');
+    const Reply found = call(FindMqttTopicRequest{name, false});
+    if (!found.status.ok()) return {};
+    return {std::get<FindMqttTopicResponse>(found.body).topic};
+}
+
+// Publishes of QoS 2 are short transactions, so only the ends of the first look count.
+bool MqttMessages::await_transactions(const std::string& filter) {
+    const std::uint64_t deadline_ms = monotonic_ms() + kListedWithinMs;
+    Admin admin(context_.connect_options(), context_.timeout_ms);
+    for (const std::string& topic : topics_reached_by(filter)) {
+        std::map<PartitionIndex, Offset> ends;
+        const auto is_held = [&](const PartitionInfo& each) {
+            const Offset end = ends.try_emplace(each.partition, each.high_watermark).first->second;
+            return each.stable_end.value_or(end) < end;
+        };
+        for (;;) {
+            const auto described = admin.describe_topic(topic);
+            if (!described.ok() || std::ranges::count_if(described->partitions, is_held) == 0) break;
+            if (monotonic_ms() >= deadline_ms) return false;
+            std::this_thread::sleep_for(std::chrono::milliseconds(kListAgainMs));
+        }
+    }
+    return true;
+}
+
 Context with_given_timeout(Context context) {
     context.timeout_given = true;
     return context;
@@ -174,6 +217,7 @@ int mqtt_retained_clear(const Context& context, const MqttArguments& arguments) 
     if (const auto code = refuse_mqtt_filter(arguments.filter)) return *code;
     const Context timed = with_given_timeout(context);
     MqttMessages messages(timed);
+    const bool is_listing_whole = messages.await_transactions(arguments.filter);
     if (const Status status = messages.list(arguments.filter); !status.ok())
         return report_failure(context, kWhat, status);
     std::vector<std::string> cleared, refused;
@@ -197,6 +241,10 @@ int mqtt_retained_clear(const Context& context, const MqttArguments& arguments) 
         std::to_string(cleared.size()) + (cleared.size() == 1 ? " retained message" : " retained messages");
     if (!print(context.json ? mqtt_cleared_json(cleared, refused, JsonStyle::indented) : count + " cleared\n"))
         return kLeftUndone;
+    if (!is_listing_whole) {
+        complain("an open transaction may hide further retained messages; run the command again when it has ended");
+        return kLeftUndone;
+    }
     if (!messages.await_listing(arguments.filter, cleared, "")) return complain_of_listing();
     return refused.empty() ? kDone
                            : report_failure(context, "clear " + std::to_string(refused.size()) + " more", refusal);

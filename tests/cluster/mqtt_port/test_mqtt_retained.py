@@ -176,6 +176,7 @@ def test_an_open_transaction_hides_no_earlier_retained_message(new_node):
             device.publish("c", value, retain=is_retained)
         panel = Device().connect(node).subscribe("#")
         assert panel.payloads(2) == [b"before", b"3"]
+        assert b"open transaction" in sedge.run("mqtt", "retained", "clear", "b", ok=False).stderr
         writer.communicate(timeout=60)
     device.publish("c", "4")
     assert panel.payloads(3) == [b"committed", b"3", b"4"]
@@ -212,3 +213,10 @@ def test_a_node_that_lacks_the_rules_of_the_files_publishes_nothing(new_node, tm
     mesh.start()
     assert Sedge(with_port).json("mqtt", "publish", "f/valve", "open")["topic"] == "f"
     assert b"with an MQTT port" in Sedge(plain).run("mqtt", "publish", "f/valve", "open", ok=False).stderr
+
+
+def test_a_programs_record_beyond_the_limit_is_reported(new_node):
+    node = with_mqtt(new_node(options=["--mqtt-max-retained", "64KB"])).start()
+    retain(Sedge(node), "photo", "small")
+    Sedge(node).run("produce", "mqtt", "-k", "photo", "-H", "mqtt.retain=1", stdin=b"x" * 80_000)
+    wait_until(lambda: "a record is not retained" in node.log(), "the log tells of the limit")

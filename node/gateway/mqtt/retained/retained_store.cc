@@ -186,8 +186,13 @@ const RetainedCheckpoint* RetainedStore::checkpoint_of(const MappedTopic& topic)
 // What the topic cannot take would hold up all later copies.
 bool RetainedStore::fits(const RecordView& record, bool reports) const {
     if (batch_bytes_of(record) + kCopyHeaderBytes <= topic_.max_batch_bytes() &&
-        record.headers.size() + kCopyHeaders <= limits::kMaxVersion2Headers)
-        return reports ? has_capacity_for(record) : has_room_for(record);
+        record.headers.size() + kCopyHeaders <= limits::kMaxVersion2Headers) {
+        if (!reports) return has_room_for(record);
+        if (has_capacity_for(record)) return true;
+        context_.environment.on_problem(MqttProblem::limit, 0,
+                                        "a record is not retained: the retained messages have reached their limit");
+        return false;
+    }
     if (reports)
         context_.report_gap(
             "'" + std::string(excerpt(name_of(record))) +
