@@ -63,7 +63,7 @@ std::string hint_for(const Context& context, const Status& status) {
         case ErrorCode::unknown_group: return "see `sedge group list`";
         case ErrorCode::offset_out_of_range: return "choose where to go on: -o beginning, or for a group `sedge group seek`";
         case ErrorCode::unknown_partition: return "see `sedge topic describe`";
-        case ErrorCode::busy: return "the node is at the limit of its memory; try again shortly";
+        case ErrorCode::busy: return "the node is at a limit; try again shortly, or see `sedge cluster health`";
         case ErrorCode::disk_full: return "free space on the node's disk, or lower the topics' retention";
         case ErrorCode::fenced: return "another process has started with the same id; give each process an id of its own";
         case ErrorCode::stale_producer_epoch:

@@ -67,8 +67,10 @@ Status lacks_permission(const UserDirectory& users, const Principal& principal, 
     std::string text = is_user ? "user '" + std::string(user) + "'" : "a gateway";
     text.append(" may not ").append(verb_of(need.operation)).append(" ").append(to_string(need.resource));
     text.append(" '").append(is_legal ? need.name : excerpt(need.name)).append("'");
-    if (!is_legal) {
-        // No command is suggested, because the command line would take a name such as "*" for a pattern.
+    if (is_user && need.resource == ResourceKind::topic && need.name == "*") {
+        text.append("; that needs a permission on all topics, which the admin can give");
+    } else if (!is_legal) {
+        // No command is suggested, because the command line would take a name such as "a*" for a pattern.
         text.append("; besides, ").append(check_topic_name(need.name).message);
     } else if (!is_user || is_reserved_name(need.resource, need.name)) {
         text.append("; only the admin may");

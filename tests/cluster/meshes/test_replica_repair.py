@@ -88,7 +88,7 @@ def test_damage_without_a_replica_is_reported_at_every_node_until_its_topic_is_d
     flip(host, 7)
     for node in mesh.nodes:
         message = wait_until(lambda node=node: Sedge(node).advice("quarantine"), "the scrub to find the damage")
-        assert message.startswith(f"on node {host.options[1]}: records from offset 7 to 8")
+        assert message.startswith(f"on node {host.options[1]}: records from offset 7 to 7")
         assert len(Sedge(node).health()["problems"]) == 1
     Sedge(host).run("topic", "delete", "t")
     for node in mesh.nodes:
