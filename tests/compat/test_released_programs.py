@@ -51,7 +51,8 @@ def files_in(folder: Path) -> dict[Path, tuple[int, bytes]]:
 def check_refused(node: Node, release: Release) -> None:
     before = files_in(node.data)
     done = running(node, release).run_to_end()
-    assert done.returncode == 1 and "of another version" in done.stderr, done.stderr
+    refusal = "a newer release" if release.storage_format >= 3 else "of another version"
+    assert done.returncode == 1 and refusal in done.stderr, done.stderr
     assert files_in(node.data) == before
 
 
@@ -79,7 +80,10 @@ def test_a_crash_between_the_copies_of_the_identity_harms_no_release(new_node: N
     (node.data / "identity.new").rmdir()
     assert [path.name for path, state in files_in(node.data).items() if before.get(path) != state] == ["identity.copy"]
 
-    write_and_end(running(node, release), "second")
+    is_shut_out = release.storage_format >= 3  # one newer copy is enough for it
+    if is_shut_out:
+        check_refused(node, release)
+    write_and_end(running(node, None if is_shut_out else release), "second")
     assert values_in(running(node, None).start()) == ["first", "second"]
     assert problems_of(node) == set()
 

@@ -29,7 +29,8 @@ constexpr std::uint64_t kMaxIdentityBytes = 64u << 10;
 constexpr int kEpochDigits = 10;
 constexpr std::string_view kIdentityMagic = "sedge-node";
 constexpr int kIdentityWithId = 2;     // as written by 0.1 and 0.2
-constexpr int kIdentityWithEpoch = 3;  // the newest
+constexpr int kIdentityWithEpoch = 3;
+constexpr int kNewestIdentity = 4;  // has the same fields, and shuts release 0.3 out
 
 std::string identity_crc_line(std::string_view text) {
     char crc[32];
@@ -63,7 +64,7 @@ bool decode(std::string_view text, NodeIdentity& identity) {
     const int version = identity_version_of(text);
     std::istringstream lines{std::string(text)};
     std::string first, mesh, name, starts;
-    if (!std::getline(lines, first) || version < 1 || version > kIdentityWithEpoch) return false;
+    if (!std::getline(lines, first) || version < 1 || version > kNewestIdentity) return false;
     if (!(lines >> mesh >> identity.mesh_id) || mesh != "mesh" || identity.mesh_id.size() != 32) return false;
     if (!(lines >> name >> std::ws) || name != "name" || !std::getline(lines, identity.node_name)) return false;
     // Before there were ids every node was a mesh of its own.
@@ -99,7 +100,7 @@ Result<NodeIdentity> read_identity(const std::string& path, const std::string& n
         if (!file.is_open() && errno == ENOENT) continue;
         if (!file.is_open()) return invalid_config("cannot read " + file_path + ": " + std::strerror(errno));
         const std::string text = identity_text_of(file);
-        if (identity_version_of(text) > kIdentityWithEpoch)
+        if (identity_version_of(text) > kNewestIdentity)
             return invalid_config("a newer release of Sedge has used the data directory " + path + "; install that release again");
         NodeIdentity identity;
         if (!decode(text, identity)) {
@@ -122,7 +123,7 @@ Result<NodeIdentity> read_identity(const std::string& path, const std::string& n
 }
 
 int store_identity(const std::string& path, const NodeIdentity& identity) {
-    const std::string text = encode(identity, kIdentityWithEpoch);
+    const std::string text = encode(identity, kNewestIdentity);
     // A write in place can tear, so the only sound file is written last.
     const char* first = kIdentityCopyName;
     const char* second = kIdentityName;

@@ -135,14 +135,14 @@ TEST_CASE("a start brings both copies of the identity to version 3, also after a
         write(temporary.file("identity.copy"), copy);
         REQUIRE(DataDirectory::open(temporary.data(), "n").ok());
         for (const char* name : {"identity", "identity.copy"})
-            CHECK(read(temporary.file(name)) == with_identity_crc("sedge-node 3" + node + "42\nepoch 0000000000\n"));
+            CHECK(read(temporary.file(name)) == with_identity_crc("sedge-node 4" + node + "42\nepoch 0000000000\n"));
     }
 }
 
 TEST_CASE("a directory of a newer release is refused as such, and left alone", "[data_directory]") {
     Temporary temporary;
     REQUIRE(DataDirectory::open(temporary.data(), "n").ok());
-    const std::string newer = with_identity_crc("sedge-node 4\nwho knows\n");
+    const std::string newer = with_identity_crc("sedge-node 5\nwho knows\n");
     const char* const name = GENERATE("identity", "identity.copy");
     write(temporary.file(name), newer);
     const auto directory = DataDirectory::open(temporary.data(), "n");
