@@ -1,5 +1,4 @@
 # What earlier releases stored and offered still works. Folder vN holds the samples of format version N.
-# The folder `unreleased` holds those that only the next format has.
 find_program(SEDGE_PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
 
 add_executable(compat_recode recode.cc)

@@ -267,8 +267,6 @@ def main(folder):
     if folder.name not in ("v1", "v2"):
         writers[histories.SAMPLE_NAME] = write_history_sample
         writers[fleet.SAMPLE_NAME] = write_fleet_sample
-    if folder.name == "unreleased":
-        writers.clear()
     if folder.name not in ("v1", "v2", "v3"):
         writers[retained.SAMPLE_NAME] = write_retained_sample
         writers[filtered_links.SAMPLE_NAME] = write_filtered_links_sample
