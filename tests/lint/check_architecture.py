@@ -16,7 +16,7 @@ LISTENERS = "## Calls in the other direction"
 VALUES = set("BrokerOptions Effects Lifecycle Random Tickets Catalogue PeerNotes".split())
 VALUES |= {"CoreContext", "ReplicaListeners", "ReplicaCounters"}
 # Every implementer of these must be in its list in broker_parts.h.
-LISTS = {"Part": r"in_order\{(.*?)\}", "ProblemSource": r"reporter\.connect\(\{(.*?)\}"}
+LISTS = {"Part": r"in_order\{(.*?)\}", "ProblemSource": r"reporter\.connect\(\s*\{(.*?)\}"}
 
 
 def folder_of(header):
