@@ -12,7 +12,8 @@ SubscriptionStart::Outcome SubscriptionStart::advance(const std::vector<std::str
     const Outcome open = services.context.now_ms() >= deadline_ms_ + (has_matches_ ? kSessionOutageMs : 0)
                              ? Outcome::late
                              : Outcome::pending;
-    const Outcome found = has_read_seams() ? Outcome::found : Outcome::pending;
+    const bool knows_seams = has_read_seams();
+    const Outcome found = knows_seams || services.context.now_ms() >= deadline_ms_ ? Outcome::found : Outcome::pending;
     if (!retaining.empty()) services.retained.need();
     std::vector<TopicFeed*> feeds;
     for (const std::string_view filter : filters) services.feeds.add_feeds_of(filter, feeds);
@@ -26,7 +27,8 @@ SubscriptionStart::Outcome SubscriptionStart::advance(const std::vector<std::str
         has_matches_ || !cut_->has_read_logs() ||
         std::ranges::any_of(retaining, [this](std::string_view filter) { return may_have_retained(filter); });
     if (!has_matches_) cut_.reset();
-    return !cut_ || cut_->has_ends(core_.task) ? found : open;
+    // The records behind an unread seam would follow a retained message that is newer than they are.
+    return !cut_ || (cut_->has_ends(core_.task) && knows_seams) ? found : open;
 }
 
 // A reader begins a topic that it hears of later at that topic's seam, which must not be older than the subscription.
@@ -34,7 +36,7 @@ bool SubscriptionStart::has_read_seams() {
     LogTail& sessions = core_.services.table.tail();
     if (core_.services.mesh.is_only_member() || !sessions.is_loaded()) return true;
     if (!sync_) sync_ = sessions.request_sync();
-    return sessions.is_synced(*sync_) || core_.context().now_ms() >= deadline_ms_;
+    return sessions.is_synced(*sync_);
 }
 
 bool SubscriptionStart::has_ends(const std::vector<TopicFeed*>& feeds) {
