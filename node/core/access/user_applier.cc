@@ -64,9 +64,10 @@ void UserApplier::confirm(Now now, const RegisterKey& key) {
     // Its read would choose an empty value, which could outbid the value that a peer has yet to report.
     if (registers.is_only_voter() && !stores_valid_value(registers, key)) return on_empty(key);
     // Only a newer value replaces a valid one on the disk, so an empty register gets a record without a user.
+    // Its revision stays 0, because an enrolment would take a higher one for a removal.
     const auto fill_if_empty = [this, key](const RegisterValue& current) {
         const bool fills = current.empty() && stores_valid_value(cluster_.registers(), key);
-        return fills ? std::optional(encode_user_record({.revision = 1})) : std::nullopt;
+        return fills ? std::optional(encode_user_record({})) : std::nullopt;
     };
     ++confirming_;
     cluster_.change_register(now, key, fill_if_empty, [this, key](Now, const RegisterValue& chosen) {

@@ -105,7 +105,8 @@ void Invitations::note_claims(Now now) {
         for (const OpenClaim& each : invitation.open) {
             if (auto known = before.extract(each.user)) known_claims_.insert(std::move(known));
             const auto user = users_.all().find(each.user);
-            const bool is_user = user != users_.all().end();
+            // After a restart the directory also has users that this voter has accepted, but the mesh has not chosen.
+            const bool is_user = user != users_.all().end() && revision_of(each.user) != 0;
             if (!is_user && revision_of(each.user) <= each.revision) continue;
             KnownClaim& known = known_claims_.try_emplace(each.user, KnownClaim{now.monotonic_ms}).first->second;
             // The user's register may be known before the directory has it. The claim's own mark may be a rival's.
