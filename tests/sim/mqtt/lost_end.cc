@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "tests/sim/mqtt/model_program.h"
+#include "tests/sim/violation.h"
 
 namespace sedge::sim {
 namespace {

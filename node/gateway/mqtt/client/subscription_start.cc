@@ -4,6 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "node/gateway/mqtt/base/engine_limits.h"
+
 namespace sedge::gateway::mqtt {
 
 SubscriptionStart::Outcome SubscriptionStart::advance(const std::vector<std::string_view>& filters,
