@@ -82,7 +82,7 @@ sedge_test(NAME sim.transactions COMMAND sedge-mesh-sim --scenario transactions 
 set_tests_properties(sim.transactions PROPERTIES TIMEOUT 600 LABELS "sim")
 
 # Partitions that move.
-sedge_test(NAME sim.moves COMMAND sedge-mesh-sim --scenario moves --seeds 80)
+sedge_test(NAME sim.moves COMMAND sedge-mesh-sim --scenario moves --seeds 160)
 sedge_test(NAME sim.moving_groups COMMAND sedge-mesh-sim --scenario moving_groups --seeds 10)
 sedge_test(NAME sim.restored_coordinator COMMAND sedge-mesh-sim --scenario restored_coordinator --seeds 30)
 sedge_test(NAME sim.broken_paths COMMAND sedge-mesh-sim --scenario broken_paths --seeds 60)
@@ -135,7 +135,7 @@ add_executable(sedge-link-sim link/link_main.cc)
 target_link_libraries(sedge-link-sim PRIVATE sedge_link_world Threads::Threads)
 sedge_test(NAME sim.links COMMAND sedge-link-sim --seeds 150 --marks)
 sedge_test(NAME sim.links_determinism COMMAND sedge-link-sim --repeat --seeds 5)
-sedge_test(NAME sim.links_planted_bugs COMMAND sedge-link-sim --prove --seeds 300)
+sedge_test(NAME sim.links_planted_bugs COMMAND sedge-link-sim --prove --seeds 1000)
 set_tests_properties(sim.links sim.links_determinism sim.links_planted_bugs PROPERTIES TIMEOUT 600 LABELS "sim")
 sedge_test(NAME sim.links_small COMMAND sedge-link-sim --seeds 12)
 set_tests_properties(sim.links_small PROPERTIES TIMEOUT 900 LABELS "sim-small")
