@@ -160,7 +160,7 @@ void FeedReader::attach(TopicFeed& feed, const FeedEnds& ends) {
     const Offsets* seam = first_seam_for(feed);
     const bool was_away = fitting_ && !fitting_->starts.empty();
     if (was_away) feed.on_resumed_at(fitting_->starts.front());
-    const Offsets open_ends = was_away && fitting_->open_ends ? fitting_->open_ends->offsets() : Offsets();
+    const Offsets open_ends = was_away && fitting_->open_ends ? fitting_->open_ends->partial_offsets() : Offsets();
     TopicOffsets starts;
     for (std::uint32_t partition = 0; partition < feed.partitions(); ++partition) {
         const bool has_end = ends.tag == feed.tag() && partition < ends.offsets.size();

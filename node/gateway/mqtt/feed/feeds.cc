@@ -1,10 +1,22 @@
 #include "node/gateway/mqtt/feed/feeds.h"
 
 #include <algorithm>
+#include <cassert>
 
 #include "node/gateway/mqtt/feed/feed_reader.h"
 
 namespace sedge::gateway::mqtt {
+namespace {
+
+TopicOffsets as_offsets(const TopicFeed& feed, const FeedEnds& ends) {
+    TopicOffsets result{feed.name()};
+    result.tag = ends.tag;
+    result.epochs = ends.epochs;
+    for (const auto& offset : ends.offsets) result.offsets.push_back(offset.value_or(0));
+    return result;
+}
+
+}  // namespace
 
 TopicFeed* MqttFeeds::find(std::string_view topic) {
     MappedTopic* mapped = mesh_.find(topic);
@@ -74,22 +86,22 @@ bool EndsQuery::is_missing(const TopicFeed& feed, std::uint32_t partition) const
     });
 }
 
-TopicOffsets EndsQuery::offsets_of(const TopicFeed& feed) const {
-    TopicOffsets result{feed.name()};
-    for (const auto& [each, found] : ends_) {
-        if (each != &feed) continue;
-        result.tag = found->tag;
-        result.epochs = found->epochs;
-        for (const auto& offset : found->offsets) result.offsets.push_back(offset.value_or(0));
-    }
+std::vector<TopicOffsets> EndsQuery::partial_offsets() const {
+    std::vector<TopicOffsets> result;
+    result.reserve(ends_.size());
+    for (const auto& [feed, found] : ends_) result.push_back(as_offsets(*feed, *found));
     return result;
 }
 
 std::vector<TopicOffsets> EndsQuery::offsets() const {
-    std::vector<TopicOffsets> result;
-    result.reserve(ends_.size());
-    for (const auto& [feed, found] : ends_) result.push_back(offsets_of(*feed));
-    return result;
+    assert(is_complete());
+    return partial_offsets();
+}
+
+TopicOffsets EndsQuery::offsets_of(const TopicFeed& feed) const {
+    assert(is_complete());
+    const auto found = std::ranges::find(ends_, &feed, [](const auto& each) { return each.first; });
+    return found == ends_.end() ? TopicOffsets{feed.name()} : as_offsets(feed, *found->second);
 }
 
 }  // namespace sedge::gateway::mqtt

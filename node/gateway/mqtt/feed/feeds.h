@@ -65,9 +65,11 @@ class EndsQuery {
     bool is_complete() const;
     const std::vector<std::pair<TopicFeed*, std::shared_ptr<const FeedEnds>>>& ends() const { return ends_; }
     bool is_missing(const TopicFeed& feed, std::uint32_t partition) const;
-    // Requires that the query has the feed. A partition that has not responded has offset 0.
-    TopicOffsets offsets_of(const TopicFeed& feed) const;
+    // A partition that has not responded has offset 0.
+    std::vector<TopicOffsets> partial_offsets() const;
+    // These require is_complete(), and the second that the query has the feed.
     std::vector<TopicOffsets> offsets() const;
+    TopicOffsets offsets_of(const TopicFeed& feed) const;
 
   private:
     std::vector<std::pair<TopicFeed*, std::shared_ptr<const FeedEnds>>> ends_;

@@ -40,12 +40,10 @@ bool RetainedCut::is_done(EngineTask& task) {
 const std::vector<TopicOffsets>* RetainedCut::find_stable_ends(EngineTask& task) {
     if (!has_ends(task)) return nullptr;
     if (!stable_ends_) {
-        if (!query_) query_.emplace(feeds_, task.number(), Isolation::committed);
-        if (!query_->is_done()) return nullptr;
-        const std::vector<TopicOffsets> stable = query_->offsets();
-        query_.reset();
+        const std::optional<RetainedStore::Horizon> stable = ask_for_ends(task, Isolation::committed);
+        if (!stable) return nullptr;
         for (TopicOffsets& end : stable_ends_.emplace(ends())) {
-            const TopicOffsets* other = find_offsets(stable, end.topic);
+            const TopicOffsets* other = find_offsets(stable->ends, end.topic);
             if (other == nullptr || other->tag != end.tag) continue;
             for (std::size_t partition = 0; partition < std::min(end.offsets.size(), other->offsets.size());
                  ++partition) {
@@ -95,17 +93,24 @@ bool RetainedCut::take_step(EngineTask& task) {
     }
 }
 
-// What the store has before the ends are asked for follows no record behind them.
 bool RetainedCut::find_ends(EngineTask& task, Isolation isolation) {
+    std::optional<RetainedStore::Horizon> found = ask_for_ends(task, isolation);
+    if (!found) return false;
+    horizon_ = std::move(*found);
+    return true;
+}
+
+// What the store has before the ends are asked for follows no record behind them.
+std::optional<RetainedStore::Horizon> RetainedCut::ask_for_ends(EngineTask& task, Isolation isolation) {
     if (!query_ || (query_->is_done() && !query_->is_complete())) {
         std::erase_if(feeds_, [](const TopicFeed* feed) { return feed->is_deleted(); });
-        horizon_.changes = retained_.changes();
+        asked_at_changes_ = retained_.changes();
         query_.emplace(feeds_, task.number(), isolation);
     }
-    if (!query_->is_done()) return false;
-    horizon_.ends = query_->offsets();
+    if (!query_->is_done()) return std::nullopt;
+    RetainedStore::Horizon found{asked_at_changes_, query_->offsets()};
     query_.reset();
-    return true;
+    return found;
 }
 
 bool RetainedCut::is_synced() {

@@ -45,6 +45,7 @@ class RetainedCut {
     bool advance_to(Step goal, EngineTask& task);
     bool take_step(EngineTask& task);
     bool find_ends(EngineTask& task, Isolation isolation);
+    std::optional<RetainedStore::Horizon> ask_for_ends(EngineTask& task, Isolation isolation);
     bool is_synced();
 
     EngineContext& context_;
@@ -56,6 +57,7 @@ class RetainedCut {
     std::optional<std::vector<TopicOffsets>> stable_ends_;
     std::optional<LogTail::SyncTicket> sync_;
     std::optional<EndsQuery> query_;
+    std::uint64_t asked_at_changes_ = 0;
     std::uint64_t step_since_ms_;
     Step step_;
 };
