@@ -52,6 +52,7 @@ struct Broker::Parts {
         reads.connect(copies);
         fencing.connect(replicas);
         joins.connect(events);
+        recovery.connect(monitor);
         group_log.connect(voter_lookups);
         replicas.connect({&fetch_many, &monitor, &integrity, &group_log});
         applier.add_listener(monitor);

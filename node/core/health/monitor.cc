@@ -96,6 +96,27 @@ std::optional<KnownLogEnd> Monitor::log_end(const PartitionId& id) const {
     return heard ? std::optional(KnownLogEnd{heard->high_watermark, false}) : std::nullopt;
 }
 
+std::optional<NodeId> Monitor::witness_node() const {
+    const Topic* topic = catalogue_.find(kGroupsTopic);
+    return topic == nullptr ? std::nullopt : directory_.leader_of(*topic, PartitionIndex{0});
+}
+
+// A client may commit any offset, so one that lies far beyond the reported end proves nothing.
+Offset Monitor::witnessed_end(const PartitionId& id) const {
+    const Partition* partition = catalogue_.find(id);
+    if (partition == nullptr) return {};
+    const std::optional<LogEnd> heard = log_ends_.find(*catalogue_.find(id.topic), *partition);
+    Offset end = heard ? heard->high_watermark : Offset{};
+    const GroupCoordinator* coordinator = groups_.loaded_coordinator();
+    if (coordinator == nullptr) return end;
+    const Offset limit = end + UINT32_MAX;
+    for (const auto& [name, group] : coordinator->groups()) {
+        const auto commit = group.committed.find(id);
+        if (commit != group.committed.end() && commit->second.next < limit) end = std::max(end, commit->second.next);
+    }
+    return end;
+}
+
 // The time of the next check stands for the present, to within a second.
 void Monitor::on_commit_beyond_end(std::string_view group, std::string_view warning) {
     if (next_check_ms_ < next_commit_warning_ms_) return;

@@ -14,11 +14,12 @@
 #include "node/core/health/event_log.h"
 #include "node/core/health/log_ends.h"
 #include "node/core/health/log_integrity.h"
+#include "node/core/replication/election/end_witness.h"
 #include "node/core/topics/topic_listener.h"
 
 namespace sedge::node {
 
-class Monitor final : public TopicListener, public PartitionRegisterListener, public Part, private GroupListener {
+class Monitor final : public TopicListener, public PartitionRegisterListener, public Part, public EndWitness, private GroupListener {
   public:
     Monitor(const CoreContext& context, PeerSender& peers, const Cluster& cluster, const MemberStore& members,
             const LogAppender& appender, const PartitionDirectory& directory, GroupLog& groups, LogIntegrity& integrity,
@@ -35,6 +36,9 @@ class Monitor final : public TopicListener, public PartitionRegisterListener, pu
     void on_log_ends(Now now, NodeId from, const LogEndsMessage& message) {
         log_ends_.on_message(now.monotonic_ms, from, message);
     }
+
+    std::optional<NodeId> witness_node() const override;
+    Offset witnessed_end(const PartitionId& id) const override;
 
     // Adds nothing unless this node coordinates the groups.
     void add_lag_metrics(std::vector<Metric>& out) const;

@@ -237,7 +237,8 @@ bool ReplicaManager::on_log_state(Now now, const PeerEnvelope& envelope) {
     if (!state) return false;
     Partition* partition = catalogue_.find(state->partition);
     const bool has_role = partition != nullptr && partition->role != nullptr;
-    if (has_role && comparer_.on_log_state(now, *partition, envelope.from, *state)) review_role(now, *partition);
+    if (has_role && state->log != LogId{} && comparer_.on_log_state(now, *partition, envelope.from, *state))
+        review_role(now, *partition);
     recovery_.on_log_state(now, envelope.from, *state);
     return true;
 }

@@ -154,7 +154,18 @@ void UncleanRecovery::request_logs(Now now, const PartitionId& id, const Registe
             peers_.send(each.id, PeerKind::log_question, question);
         }
     }
+    ask_witness(id, recovery, question);
     if (recovery.awaited.empty()) decide(now, id);
+}
+
+void UncleanRecovery::ask_witness(const PartitionId& id, Recovery& recovery, const Buffer& question) {
+    recovery.witnessed_end = witness_->witnessed_end(id);
+    const std::optional<NodeId> node = witness_->witness_node();
+    if (!node || *node == options_.node_id || !cluster_.is_alive(*node) || cluster_.feature_level() < kFeatureLevel4 ||
+        !recovery.awaited.insert(*node).second)
+        return;
+    recovery.witness = node;
+    peers_.send(*node, PeerKind::log_question, question);
 }
 
 LogState UncleanRecovery::state_of(const Partition& partition) const {
@@ -178,9 +189,12 @@ bool UncleanRecovery::on_log_question(const PeerEnvelope& envelope) {
     const auto id = decode_log_question(envelope.payload);
     if (!id) return false;
     const Partition* partition = catalogue_.find(*id);
-    if (partition == nullptr || partition->role == nullptr) return true;
+    const bool has_log = partition != nullptr && partition->role != nullptr;
+    if (!has_log && cluster_.feature_level() < kFeatureLevel4) return true;  // older nodes take any state for a log's
+    LogState state = has_log ? state_of(*partition) : LogState{*id, {}, {}, {}, {}};
+    state.remembered = std::max(state.remembered, witness_->witnessed_end(*id));
     Buffer payload;
-    encode_log_state(state_of(*partition), payload);
+    encode_log_state(state, payload);
     peers_.send(envelope.from, PeerKind::log_state, payload);
     return true;
 }
@@ -188,8 +202,10 @@ bool UncleanRecovery::on_log_question(const PeerEnvelope& envelope) {
 void UncleanRecovery::on_log_state(Now now, NodeId from, const LogState& state) {
     const auto found = recoveries_.find(state.partition);
     if (found == recoveries_.end() || found->second.awaited.erase(from) == 0) return;
-    found->second.logs[from] = state;
-    if (found->second.awaited.empty()) decide(now, state.partition);
+    Recovery& recovery = found->second;
+    recovery.witnessed_end = std::max(recovery.witnessed_end, state.remembered);
+    if (state.log != LogId{} && from != recovery.witness) recovery.logs[from] = state;
+    if (recovery.awaited.empty()) decide(now, state.partition);
 }
 
 void UncleanRecovery::on_tick(Now now) {
@@ -266,6 +282,7 @@ void UncleanRecovery::decide(Now now, const PartitionId& id) {
     const auto& [node, best] = is_led ? *leader : *std::ranges::max_element(logs, {}, position);
     Offset begins_at = best.end;
     if (!is_led) {
+        begins_at = std::max(begins_at, recovery.witnessed_end);
         for (const auto& each : logs) begins_at = std::max(begins_at, each.second.remembered);
     }
     begins_at = std::min(begins_at, best.end + UINT32_MAX);  // the most that one batch can stand for

@@ -6,8 +6,8 @@
 //
 // The recovering node reads the register, collects the state of every replica's log, and proposes the best log as the
 // new ISR. If a member of the old ISR returns meanwhile, it changes the register and the proposal fails. The next
-// leader begins beyond every end that any replica remembers, and records the missing offsets as lost, so that no offset
-// ever names two records.
+// leader begins beyond every end that a replica or the group coordinator remembers, and records the missing offsets as
+// lost, so that none of them names two records.
 #pragma once
 
 #include <cstdint>
@@ -23,6 +23,7 @@
 #include "node/core/cluster/voter_manager.h"
 #include "node/core/log/catalogue.h"
 #include "node/core/peer/responder.h"
+#include "node/core/replication/election/end_witness.h"
 #include "node/core/replication/election/recover_messages.h"
 #include "schema/request.h"
 
@@ -32,6 +33,7 @@ class UncleanRecovery final : public Part, public ProblemSource {
   public:
     UncleanRecovery(const CoreContext& context, Cluster& cluster, const VoterManager& voters, PeerSender& peers,
                     Responder& responder);
+    void connect(const EndWitness& witness) { witness_ = &witness; }
 
     void on_recover_topic(Now now, const ConnectionId& from, std::uint64_t correlation_id,
                           const RecoverTopicRequest& request);
@@ -54,6 +56,8 @@ class UncleanRecovery final : public Part, public ProblemSource {
         std::optional<PartitionRegister> lost;  // absent until the register has been read
         std::set<NodeId> awaited;
         std::map<NodeId, LogState> logs;
+        std::optional<NodeId> witness;  // is asked although its log, if it has one, cannot be chosen
+        Offset witnessed_end;
         std::uint64_t decide_ms = UINT64_MAX;  // the deadline for the awaited nodes
         std::uint64_t cancel_ms = UINT64_MAX;  // the deadline of the client's request
         std::shared_ptr<bool> is_over = std::make_shared<bool>(false);
@@ -70,6 +74,7 @@ class UncleanRecovery final : public Part, public ProblemSource {
     void finish_part_of(std::uint64_t ticket);
     void begin(Now now, const PartitionId& id, std::uint64_t ticket, bool only_damaged);
     void request_logs(Now now, const PartitionId& id, const RegisterValue& value);
+    void ask_witness(const PartitionId& id, Recovery& recovery, const Buffer& question);
     LogState state_of(const Partition& partition) const;
     bool is_superseded(const Recovery& recovery, const Replica& replica) const;
     bool is_needed(const Recovery& recovery) const;
@@ -86,6 +91,7 @@ class UncleanRecovery final : public Part, public ProblemSource {
     const VoterManager& voters_;
     PeerSender& peers_;
     Responder& responder_;
+    const EndWitness* witness_ = nullptr;
     std::map<PartitionId, Recovery> recoveries_;
     std::map<std::uint64_t, ClientRequest> requests_;    // by ticket
     std::map<TopicId, std::uint64_t> reports_until_ms_;  // of the topics that have recovered automatically

@@ -1,0 +1,22 @@
+// What a node knows of a partition's end without keeping its log.
+#pragma once
+
+#include <optional>
+
+#include "node/core/base/member.h"
+#include "schema/ids.h"
+
+namespace sedge::node {
+
+class EndWitness {
+  public:
+    // The node that the leaders report their ends to, and that has the groups' offsets.
+    virtual std::optional<NodeId> witness_node() const = 0;
+    // The highest offset that this node has heard of in that role.
+    virtual Offset witnessed_end(const PartitionId& partition) const = 0;
+
+  protected:
+    ~EndWitness() = default;
+};
+
+}  // namespace sedge::node
