@@ -6,6 +6,11 @@
 #include "node/core/base/log_entries.h"
 
 namespace sedge::node {
+namespace {
+
+constexpr std::uint64_t kFullDiskMarkMs = 30ULL * 60'000;
+
+}  // namespace
 
 RecordClock::RecordClock(const CoreContext& context, const Cluster& cluster, WriteQueue& writes)
     : options_(context.options),
@@ -70,8 +75,10 @@ void RecordClock::mark_while_idle(Now now) {
     const bool is_due = lifecycle_.is_shutting_down() ? running_.is_due_for_append(now.monotonic_ms)
                                                       : running_.is_due_while_idle(now.monotonic_ms);
     if (!ages_by_running_time_ || !is_due) return;
-    // On a full disk, votes and deletions need the remaining capacity.
-    if (writes_.ensure_capacity(now, kNumberEntryBytes, RoomFor::records).ok()) mark(now);
+    // A full disk gets its space back only if the records go on ageing, but its reserve has room for few marks.
+    const bool takes_reserve = lifecycle_.is_shutting_down() || running_.now_ms(now.monotonic_ms) >= running_.mark_ms() + kFullDiskMarkMs;
+    if (writes_.ensure_capacity(now, kNumberEntryBytes, takes_reserve ? RoomFor::sharing : RoomFor::records).ok())
+        mark(now);
 }
 
 void RecordClock::set_ages_by_running_time(Now now, bool is_needed) {

@@ -53,6 +53,24 @@ TEST_CASE("running time adds up over power cuts, and time without power does not
     CHECK(node.log_start() == 1);
 }
 
+TEST_CASE("running time adds up on a full disk too", "[broker_clocks]") {
+    BrokerOptions options;
+    options.segment_bytes = 8U << 20;
+    OfflineNode node(options);
+    node.room = {false, true};
+    node.broker().on_room(node.now, node.room);
+    for (const std::size_t bytes : {500'000U, 20'000U, 1U}) {
+        while (node.error_of(plain_record("t", std::string(bytes, 'x'))) == ErrorCode::ok) {
+        }
+    }
+    node.run_minutes(50);
+    node.room = {true, true, true};
+    node.crash();
+    CHECK(node.log_start() == 0);
+    node.run_minutes(40);
+    CHECK(node.log_start() > 0);
+}
+
 TEST_CASE("a record appended after a long idle time is as young after a restart", "[broker_clocks]") {
     OfflineNode node;
     node.pass(kClockYearMs);
