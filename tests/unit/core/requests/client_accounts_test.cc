@@ -93,3 +93,12 @@ TEST_CASE("clients who wait for all that they can leave something to thousands o
     for (int i = 1000; i < 11'000; ++i) all_wait = accounts.begin_wait(client(i)) && all_wait;
     CHECK(all_wait);
 }
+
+TEST_CASE("a gateway may wait for more than a client's share, but not beyond the limit", "[client_accounts]") {
+    ClientAccounts accounts({kOne, kAll, 100, 32});
+    CHECK(accounts.begin_wait(client(1)));
+    CHECK(!accounts.begin_wait(client(1)));
+    const ConnectionId gateway{"mqtt", {}, {Principal::Kind::admin}};
+    for (int i = 1; i < 32; ++i) CHECK(accounts.begin_wait(gateway));
+    CHECK(!accounts.begin_wait(gateway));
+}
