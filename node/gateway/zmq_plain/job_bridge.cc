@@ -115,8 +115,15 @@ void JobBridge::on_lost(Worker& worker, std::string_view cause) {
     failures_.may_try(job) ? queue_.put_back(id) : failures_.give_up(now_ms_, id);
 }
 
+// A poll that comes late follows a pause of the node, during which no reply could be read.
 void JobBridge::end_late_jobs() {
+    constexpr std::uint64_t kLatePollMs = 50, kCatchUpMs = 500;
     if (now_ms_ < next_timeout_ms_) return;
+    is_catching_up_ = !is_catching_up_ && now_ms_ >= next_timeout_ms_ + kLatePollMs;
+    if (is_catching_up_) {
+        next_timeout_ms_ = now_ms_ + kCatchUpMs;
+        return;
+    }
     next_timeout_ms_ = kNeverMs;
     for (auto& [peer, worker] : workers_) {
         if (!worker.job) continue;

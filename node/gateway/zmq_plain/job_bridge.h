@@ -79,6 +79,7 @@ class JobBridge final : public Bridge {
     std::map<PartitionIndex, JobId> last_taken_;
     std::uint64_t last_envelope_;
     std::uint64_t now_ms_ = 0, next_timeout_ms_ = kNeverMs, assignment_version_ = 0;
+    bool is_catching_up_ = false;
     std::uint64_t finished_jobs_ = 0, repeated_requests_ = 0;
     bool is_stopping_ = false;
 };

@@ -125,6 +125,22 @@ TEST_CASE("a rejected dead letter is stored once its topic takes it", "[jobs]") 
     CHECK(trouble_of(rep).empty());
 }
 
+TEST_CASE("a reply that waits behind a pause of the node is in time", "[jobs]") {
+    BridgedMesh world(1);
+    world.create_topic(1);
+    world.produce("a", "1");
+    world.produce("a", "2");
+    ZmqEntry entry = entry_for_workers();
+    entry.job_timeout_ms = 500;
+    auto& rep = world.add(entry);
+    Asker worker(world, rep.socket);
+    REQUIRE(worker.await(12'000) == "1");
+    world.mesh.pass(1'000);  // without the bridge
+    world.pass(10);
+    CHECK(worker.next() == "2");
+    CHECK(rep.socket.cut_offs.empty());
+}
+
 TEST_CASE("a REP worker finishes only the job that it answers, and gets none while it is late", "[jobs]") {
     BridgedMesh world(1);
     world.create_topic(1);
