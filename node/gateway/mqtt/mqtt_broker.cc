@@ -146,6 +146,8 @@ bool MqttBroker::is_stopped() const {
            !services.shares.holds_slots();
 }
 
+std::uint64_t MqttBroker::unstored_bytes() const { return parts_->services.context.memory.queued_bytes; }
+
 MqttCounters MqttBroker::counters() const { return parts_->counters(); }
 
 MqttCounters MqttParts::counters() {

@@ -51,6 +51,8 @@ class MqttBroker {
     // sessions. Go on polling until is_stopped(), which may never become true while the mesh cannot store.
     void stop();
     bool is_stopped() const;
+    // Of the publishes that wait for the mesh.
+    std::uint64_t unstored_bytes() const;
 
     MqttCounters counters() const;
 

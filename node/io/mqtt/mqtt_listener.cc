@@ -125,6 +125,9 @@ std::uint64_t MqttListener::finish_drain(std::uint64_t now_ms) {
 }
 
 void MqttListener::on_stop() {
+    if (engine_ && engine_->unstored_bytes() != 0)
+        log_error("mqtt_not_stored", {{"bytes", engine_->unstored_bytes()},
+                                      {"reason", "the node stops during an outage; messages of QoS 0 may be lost"}});
     engine_.reset();
     if (sockets_) sockets_->stop();
     timer_.reset();

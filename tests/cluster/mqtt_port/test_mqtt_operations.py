@@ -180,6 +180,19 @@ def test_clean_sessions_switch_the_lights_without_a_majority(new_node):
     assert list(lamp.until()) == []
 
 
+def test_a_node_that_stops_in_an_outage_logs_what_it_has_not_stored(new_node):
+    alone, *others = mqtt_mesh(new_node).nodes
+    lamp = Device("lamp").connect(alone).subscribe("lamp/set", 0)
+    lamp.publish("lamp/set", "off")
+    assert lamp.payloads(1) == [b"off"]
+    for node in others:
+        node.kill()
+    lamp.publish("lamp/set", "on", qos=0)
+    assert lamp.payloads(1) == [b"on"]
+    alone.stop()
+    assert "messages of QoS 0 may be lost" in alone.log()
+
+
 def test_the_system_topics_have_figures_and_take_no_publishes(new_node):
     node = with_mqtt(new_node()).start()
     assert mosquitto("sub", node, "-t", "$SYS/broker/clients/connected", "-C", "1") == "1\n"
