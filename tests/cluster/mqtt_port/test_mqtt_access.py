@@ -159,6 +159,16 @@ def test_changes_to_a_user_apply_to_its_connections(secured):
     assert bob.disconnected() == NOT_AUTHORIZED
 
 
+def test_a_new_user_does_not_inherit_the_sessions_of_its_name(secured):
+    for name in ("bob", "cay", "dan"):
+        for _ in range(2):
+            add_user(secured, name)
+            device = Wire(secured).send(wire.connect(name, persistent=True, login=(name, PASSWORD)))
+            assert device.expect(wire.CONNACK)[:2] == bytes(2)  # accepted, without a session
+            assert device.subscribed("open/a") == [0]
+            Sedge(secured).run("user", "remove", name)
+
+
 def test_byte_quotas_slow_a_user_down_and_lose_nothing(secured, certificates):
     add_user(secured, "slow", "--max-bytes-in", "100KB", "--max-bytes-out", "50KB")
     client, payload = log_in(secured, "slow", certificates.client()), bytes(range(256)) * 500

@@ -411,7 +411,10 @@ void ClientSession::inherit(StoredSession state) {
     core_.former_node = std::move(state.former_node);
     if (core_.services.placement.has_rules_of(core_.former_node)) core_.former_node.clear();
     note_closed(core_.services.table.offline_ms(core_.lease->id()));
-    if (core_.services.owners.is_removed(core_.terms.user)) core_.terms.expiry_s = 0;
+    if (core_.services.owners.is_orphan(core_.lease->id(), core_.terms.user)) {
+        core_.terms.expiry_s = 0;
+        core_.terms.will = Buffer();
+    }
     core_.rights = core_.services.rights.find(core_.terms.user);
     intake_.set_received(std::move(state.received));
     if (!state.delivery.subscriptions.empty() || !state.delivery.in_flight.empty()) {

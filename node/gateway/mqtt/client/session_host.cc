@@ -153,7 +153,7 @@ bool SessionHost::is_due(const std::string& id, const SessionHeader& holder, std
             return dead_ms >= grace_ms || services_.mesh.is_alive(holder.node);
         return dead_ms >= grace_ms && dead_ms + kReapGraceMs >= grace_ms + silence_limit_ms(id);
     }
-    return services_.owners.is_removed(holder.user) || services_.table.overdue_ms(id) >= grace_ms;
+    return services_.owners.is_orphan(id, holder.user) || services_.table.overdue_ms(id) >= grace_ms;
 }
 
 // A node that is silent may only be out of range, with its clients still connected. Their sessions and wills wait as

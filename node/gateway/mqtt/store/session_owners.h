@@ -1,4 +1,4 @@
-// Finds the users that have stored sessions, and that the mesh no longer has. Pure.
+// Finds the stored sessions whose users the mesh has removed. Pure.
 #pragma once
 
 #include <cstdint>
@@ -14,13 +14,12 @@ namespace sedge::gateway::mqtt {
 
 class SessionOwners {
   public:
-    SessionOwners(EngineContext& context, const SessionTable& table, RightsDirectory& rights)
-        : context_(context), table_(table), rights_(rights), call_(context.channel) {}
+    SessionOwners(EngineContext& context, SessionTable& table, RightsDirectory& rights);
 
     // A user that this node has never seen may be on its way, by gossip or by a restore. It counts as removed only if
     // the mesh has no room for further sessions, and the voters do not know it. Otherwise its sessions stay until they
-    // expire.
-    bool is_removed(std::string_view user) const;
+    // expire. A session stays an orphan when a new user gets the name.
+    bool is_orphan(std::string_view id, std::string_view user) const;
     void on_access_changed();
     void poll();
 
@@ -31,6 +30,8 @@ class SessionOwners {
         std::shared_ptr<const UserRights> rights{};  // of one that is absent and was never seen
     };
 
+    void on_record(const SessionKey& key);
+    void note_orphans();
     void on_page(const Reply& reply);
 
     EngineContext& context_;
@@ -41,8 +42,9 @@ class SessionOwners {
     std::map<std::string, Owner, std::less<>> owners_;
     std::set<std::string, std::less<>> listed_;  // so far
     std::string after_;
-    std::uint64_t next_check_ms_ = 0;
-    bool is_current_ = true;
+    std::map<std::string, SessionBallot, std::less<>> orphans_;  // by id, with the ballot of the removed user's state
+    std::uint64_t next_sweep_ms_ = 0;
+    bool is_current_ = true, has_new_owners_ = false;
 };
 
 }  // namespace sedge::gateway::mqtt
