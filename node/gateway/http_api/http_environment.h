@@ -24,8 +24,8 @@ class HttpEnvironment {
     // The response for /healthz or /metrics. It must not depend on the event loop. If the session has logged in for it,
     // it shows only what that user may see.
     virtual HttpResponse monitoring_page(std::string_view path) = 0;
-    // Why the node cannot take another API request now.
-    virtual Status check_capacity() = 0;
+    // Why the node cannot take another API request now. `user` is empty before the login.
+    virtual Status check_capacity(std::string_view user) = 0;
     // False while all connections together buffer too much.
     virtual bool has_memory() = 0;
     // From now on, the session's native requests are this user's. Ends with HttpSession::on_login().

@@ -159,7 +159,7 @@ void HttpSession::serve_file() {
 // --- The user ---
 
 void HttpSession::admit() {
-    if (const Status status = environment_.check_capacity(); !status.ok()) return respond(error_response(status));
+    if (const Status status = environment_.check_capacity({}); !status.ok()) return respond(error_response(status));
     has_api_request_ = true;
     if (policy_.has_keys) return authenticate();
     begin_body();
@@ -214,6 +214,8 @@ void HttpSession::refuse_user(std::string message) {
 
 void HttpSession::begin_body() {
     if (match_.route == nullptr) return serve_monitoring();
+    if (const Status status = user().empty() ? Status() : environment_.check_capacity(user()); !status.ok())
+        return respond(error_response(status));
     if (!parser_->is_complete() && policy_.has_keys && !credentials_) {
         return respond(error_response({ErrorCode::bad_request, "this request takes no body"}));
     }

@@ -55,6 +55,8 @@ class HttpSession {
     bool has_failed() const { return state_ == State::failed; }
     // From the admission of an API request until its response is taken.
     bool has_api_request() const { return has_api_request_; }
+    // Who has logged in on this connection; empty if nobody has.
+    std::string_view user() const { return verified_ ? std::string_view(verified_->user) : std::string_view(); }
     bool is_waiting_for_node() const { return state_ == State::login || state_ == State::call; }
     std::size_t buffered_bytes() const;
 

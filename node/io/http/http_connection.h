@@ -18,6 +18,7 @@ class HttpConnection final : public StreamConnection, public gateway::HttpEnviro
     HttpConnection(HttpListener& listener, std::uint64_t number, StreamSocket socket);
 
     bool has_api_request() const { return session_ && session_->has_api_request(); }
+    bool is_of(std::string_view user) const { return session_ && session_->user() == user; }
     std::size_t buffered_bytes() const { return session_ ? session_->buffered_bytes() : 0; }
 
   private:
@@ -34,7 +35,7 @@ class HttpConnection final : public StreamConnection, public gateway::HttpEnviro
     void advance() override;
 
     gateway::HttpResponse monitoring_page(std::string_view path) override;
-    Status check_capacity() override { return http_.check_capacity(); }
+    Status check_capacity(std::string_view user) override { return http_.check_capacity(*this, user); }
     bool has_memory() override { return http_.has_memory(*this); }
     void log_in(const gateway::Credentials& credentials) override;
     void hash_password(const std::string& password) override;

@@ -14,7 +14,8 @@ namespace {
 namespace http_limits = gateway::http_limits;
 
 constexpr int kHttpBacklog = 128;
-static_assert(http_limits::kMaxApiRequests < http_limits::kMaxConnections);
+// With the reserve of FairShares.
+static_assert(http_limits::kMaxApiRequests + 16 < http_limits::kMaxConnections);
 
 const HttpConnection& http_connection_of(const auto& entry) {
     return static_cast<const HttpConnection&>(*entry.second);
@@ -54,13 +55,23 @@ std::shared_ptr<StreamConnection> HttpListener::make_connection(std::uint64_t cl
 
 // --- Limits ---
 
-Status HttpListener::check_capacity() {
+Status HttpListener::check_capacity(const StreamConnection& asking, std::string_view user) {
     if (is_draining()) return {ErrorCode::shutting_down, "the node is stopping; try another one"};
     const std::uint64_t now_ms = now().monotonic_ms;
     if (Status status = board_.check_serving(now_ms); !status.ok()) return status;
-    const auto requests = std::ranges::count_if(
-        connections(), [](const auto& each) { return http_connection_of(each).has_api_request(); });
-    if (std::cmp_less(requests, http_limits::kMaxApiRequests)) return {};
+    std::uint64_t requests = 0, own = 0;
+    for (const auto& each : connections()) {
+        const HttpConnection& other = http_connection_of(each);
+        if (&other == &asking || !other.has_api_request()) continue;
+        ++requests;
+        if (other.is_of(user)) ++own;
+    }
+    const Demand demand{"http_connections", http_limits::kMaxApiRequests, requests};
+    const std::uint64_t holder = user.empty() && policy_.has_keys ? FairShares::kExempt : FairShares::user_named(user);
+    are_requests_full_ = requests >= demand.limit;
+    if (shares_.admits(demand, holder, [own] { return own; })) return {};
+    user_over_share_ = shares_.over_share(demand.name);
+    ++rejected_requests_;
     request_limit_.reached(now_ms);
     return {ErrorCode::busy, "the node serves " + std::to_string(requests) + " API requests already; try again"};
 }
@@ -103,7 +114,9 @@ void HttpListener::add_metrics(std::vector<Metric>& metrics) const {
 }
 
 void HttpListener::add_limit_uses(std::vector<LimitUse>& uses) const {
-    uses.push_back({LimitId::http_connections, connection_count(), max_connections(), {}, true});
+    const std::uint64_t most = are_requests_full_ ? http_limits::kMaxApiRequests : max_connections();
+    const std::uint64_t used = std::min<std::uint64_t>(connection_count(), most);
+    uses.push_back({LimitId::http_connections, used, most, {}, true, rejected_requests_, user_over_share_});
 }
 
 }  // namespace sedge::node

@@ -10,6 +10,7 @@
 #include "node/gateway/http_api/http_policy.h"
 #include "node/io/http/snapshot_board.h"
 #include "node/io/listener/connection_listener.h"
+#include "schema/util/fair_shares.h"
 
 namespace sedge::node {
 
@@ -24,7 +25,7 @@ class HttpListener final : public ConnectionListener {
     // --- For connections ---
     const gateway::HttpPolicy& policy() const { return policy_; }
     const SnapshotBoard& board() const { return board_; }
-    Status check_capacity();
+    Status check_capacity(const StreamConnection& asking, std::string_view user);
     // May close stalled connections other than `asking`.
     bool has_memory(const StreamConnection& asking);
     void count_response(int status);
@@ -40,6 +41,10 @@ class HttpListener final : public ConnectionListener {
     const SnapshotBoard& board_;
     LimitLog request_limit_{"http_requests", "further API requests get 503 until others end"};
     LimitLog memory_limit_{"http_memory", "large API requests get 503, and stalled HTTP connections are closed"};
+    FairShares shares_;
+    // For health, which runs on another thread.
+    std::atomic<bool> are_requests_full_ = false;
+    std::atomic<std::uint64_t> rejected_requests_ = 0, user_over_share_ = 0;
     LogPacer handshake_lines_;
     std::array<std::atomic<std::uint64_t>, 4> responses_{};  // 2xx to 5xx
 };

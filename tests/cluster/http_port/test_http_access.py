@@ -83,6 +83,19 @@ def test_a_revocation_ends_a_long_poll_and_the_cached_password(secured, admin, m
     assert Api(secured, "ann:new").status("/topics/open/records") == (200 if method == "PATCH" else 401)
 
 
+def test_the_long_polls_of_one_user_shut_no_other_out(secured, admin, certificates):
+    admin.ok("POST", "/users", {"user": "bob", "password": "his"})
+    tls = certificates.client("ann")
+    polls = [Api(secured, tls=tls) for _ in range(96)]
+    for each in polls:
+        assert each.status("/session") == 200
+        each.send("GET", "/topics/open/records?wait=60s")
+    ann = Api(secured, tls=tls)
+    wait_until(lambda: ann.status("/session") == 503, "ann has filled the limit")
+    assert Api(secured, "bob:his").status("/session") == 200
+    wait_until(lambda: "user 'ann'" in str(Sedge(secured).health()), "health names her")
+
+
 def test_wrong_passwords_are_throttled_without_locking_out_others(secured, admin):
     admin.ok("POST", "/users", {"user": "bob", "password": "his"})
     assert Api(secured, "ann:pä:ss").status("/session") == 200

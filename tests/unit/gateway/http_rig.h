@@ -81,7 +81,7 @@ class HttpRig final : public HttpEnvironment {
 
   private:
     HttpResponse monitoring_page(std::string_view path) override { return {200, "text/plain", std::string(path)}; }
-    Status check_capacity() override { return {}; }
+    Status check_capacity(std::string_view /*user*/) override { return {}; }
     bool has_memory() override { return has_free_memory; }
     void log_in(const Credentials& credentials) override { login_ = credentials; }
     void hash_password(const std::string& /*password*/) override { wants_hash_ = true; }
