@@ -215,6 +215,15 @@ TEST_CASE("retention keeps what a link has not sent, through a failover and a re
     CHECK(start_of("plant.t") == 4);
 }
 
+TEST_CASE("a pull from the end warns of a clock that is not synchronised", "[broker_links]") {
+    LinkedMesh mesh(1, {kTestMeshKey});
+    mesh.now.wall_is_trusted = GENERATE(false, true);
+    auto request = link_with_identity("hub");
+    request.link.pull = {"commands"};
+    request.link.from_end = true;
+    CHECK(body_of<LinkResponse>(mesh.ask(0, request)).warning.empty() == mesh.now.wall_is_trusted);
+}
+
 TEST_CASE("a link's secret follows the mesh's through a rolling change", "[broker_links]") {
     const bool had_keys = GENERATE(false, true);
     const int old_seal = had_keys ? kTestMeshKey[0] : 0;
