@@ -6,6 +6,16 @@
 #include "node/gateway/mqtt/base/engine_limits.h"
 
 namespace sedge::gateway::mqtt {
+namespace {
+
+// Before version 5 a client cannot state its window. Mosquitto drops what exceeds 20 open messages of QoS 2, and
+// acknowledges it all the same.
+std::uint16_t window_after(QoS sent, Version version, std::uint16_t window) {
+    constexpr std::uint16_t kMosquittoWindow = 20;
+    return sent == QoS::exactly_once && version != Version::v5 ? std::min(window, kMosquittoWindow) : window;
+}
+
+}  // namespace
 
 SendWindow::SendWindow(SessionCore& core, std::vector<InFlightMessage> stored, PacketId last_id)
     : core_(core), last_id_(last_id) {
@@ -61,6 +71,7 @@ bool SendWindow::send(const MqttMessage& message, const DeliveryTerms& terms, co
             ++last_id_;
         } while (last_id_ == 0 || find(last_id_) != sent_.end());
         publish.id = last_id_;
+        size_ = window_after(terms.qos, core_.wire.version(), size_);
         const RecordPlace& place = receipt.place;
         const bool is_retained = place.feed == nullptr;
         sent_.push_back(
@@ -82,6 +93,7 @@ const InFlightMessage* SendWindow::next_repeat() const {
 // A client may hold the id of a QoS 2 message that is gone. Only a PUBREL frees it.
 void SendWindow::repeat(const MqttMessage* message, const DeliveryTerms& terms) {
     const auto sent = sent_.end() - repeats_--;
+    size_ = window_after(sent->message.qos, core_.wire.version(), size_);
     if (message != nullptr) {
         Publish publish = publish_of(*message, terms);
         publish.qos = sent->message.qos;

@@ -84,7 +84,10 @@ class BodyParser {
 
     Reason read_reason() {
         const auto code = in_.integer<std::uint8_t>();
-        in_.require(sender_ == Sender::broker || may_carry_reason(type_, code), Reason::protocol_error,
+        // A bridge of Mosquitto refuses a message with this code, against the specification.
+        const bool is_too_large = static_cast<Reason>(code) == Reason::packet_too_large &&
+                                  (type_ == PacketType::puback || type_ == PacketType::pubrec);
+        in_.require(sender_ == Sender::broker || is_too_large || may_carry_reason(type_, code), Reason::protocol_error,
                     "a reason code is unknown, or not for this type of packet");
         return static_cast<Reason>(code);
     }
