@@ -312,6 +312,17 @@ def test_an_empty_retained_message_clears_the_far_one(site, broker, new_device):
         assert arrived_so_far(new_device(server, f"{way}/#"), f"{way}/end") == []
 
 
+def test_a_retained_message_that_expires_on_its_way_clears_the_far_one(site, broker, new_device):
+    there = new_device(broker, "up/#")
+    new_device(site, "down/#").publish("up/state", "old", retain=True)
+    expired = b'{"key": "up/state", "value": "new", "timestamp_ms": 1700000000000}'
+    headers = ("-H", "mqtt.retain=1", "-H", "mqtt.message_expiry=1")
+    Sedge(site).run("produce", "mqtt", "--input", "json", *headers, stdin=expired)
+    link_to(site, url(broker), "--push", "mqtt")
+    received_through(there, ("up/state", ""))
+    assert arrived_so_far(new_device(broker, "up/#"), "up/end") == []
+
+
 def test_both_directions_share_a_filter_without_an_echo(site, broker, uplink, new_device):
     here, there = new_device(site, "#"), new_device(broker, "#")
     link_to(site, url(uplink), "--push", "mqtt", "--pull", "#")

@@ -38,7 +38,8 @@ FarMessages::FarMessages(const FarContext& context, const BrokerTerms& terms)
 std::optional<mqtt::Publish> FarMessages::make(const RecordView& record, const BatchExtension& way,
                                                std::uint64_t wall_ms) {
     const mqtt::MqttMessage message(record);
-    if (message.is_expired(message.age_ms_at(wall_ms))) return std::nullopt;
+    const bool is_expired = message.is_expired(message.age_ms_at(wall_ms));
+    if (is_expired && !(message.retain && terms_.retains)) return std::nullopt;
     if (profile_.has_device_topics) {
         topic_ = "devices/" + device_ + "/messages/events/" + (record.key ? "key=" : "");
         if (record.key) append_url_escaped(prefix_ + std::string(message.topic), topic_);
@@ -46,6 +47,10 @@ std::optional<mqtt::Publish> FarMessages::make(const RecordView& record, const B
         topic_.assign(prefix_).append(message.topic);
     }
     mqtt::Publish publish = message.to_publish(terms_.version, message.age_ms_at(wall_ms));
+    if (is_expired) {  // it has still replaced the message that the broker retains
+        publish.payload = {};
+        publish.properties.message_expiry_s.reset();
+    }
     EchoMarks marks(publish);
     publish.topic = topic_;
     publish.qos = mqtt::QoS::at_least_once;

@@ -17,7 +17,8 @@ class FarMessages {
     FarMessages(const FarContext& context, const BrokerTerms& terms);
 
     Status check(const RecordView& record, const BatchExtension& way, std::uint64_t wall_ms);
-    // Without a packet id; nullopt if the message has expired. Valid until the next call, and as long as the record.
+    // Without a packet id; nullopt if it has expired and is not retained. Valid until the next call, and as long as the
+    // record.
     std::optional<mqtt::Publish> make(const RecordView& record, const BatchExtension& way, std::uint64_t wall_ms);
 
   private:
