@@ -22,6 +22,17 @@ bool has_expiry(const Buffer& packed) {
     return std::ranges::count(record.headers, mqtt::kExpiryHeader, &RecordHeader::name) > 0;
 }
 
+// A node deletes the messages of a deleted topic only some seconds later, so a backup may still have them.
+bool has_ended_with_topic(const Buffer& packed, const Manifest& manifest, const TopicCopy& retained) {
+    const auto holder = mqtt::stored_in_of(mqtt::unpack_record(packed).value_or(RecordView()));
+    if (!holder) return false;
+    const auto last =
+        std::ranges::find(manifest.copies.rbegin(), manifest.copies.rend(), holder->topic, &TopicCopy::name);
+    if (last == manifest.copies.rend()) return false;
+    if (mqtt::tag_of(last->id) == holder->tag) return last->state == CopyState::deleted;
+    return retained.finished_ms != 0 && last->finished_ms == retained.finished_ms;
+}
+
 std::string mqtt_topic_of(const RecordView& record) { return std::string(as_text(record.key.value_or(ByteView()))); }
 
 }  // namespace
@@ -45,6 +56,9 @@ Status MqttRestore::restore_state(std::size_t copy, std::uint32_t replicas) {
     if (to.topic == kMqttSessionsTopic) return restore_sessions(copy, to);
     Messages messages;
     const Status status = read_retained(copy, false, messages);
+    std::erase_if(messages, [&](const auto& each) {
+        return has_ended_with_topic(each.second, manifest_, manifest_.copies[copy]);
+    });
     return status.ok() ? restore_retained(std::move(messages), to) : status;
 }
 

@@ -205,6 +205,21 @@ def test_a_backup_keeps_the_retained_messages_of_a_deleted_topic(new_node, tmp_p
     assert listed(sedge) == {"a": "1"}
 
 
+def test_a_restore_revives_no_message_of_an_earlier_topic_of_the_name(new_node, tmp_path):
+    node = new_node("old")
+    without_mqtt = list(node.options)
+    mosquitto("pub", with_mqtt(node).start(), "-q", "1", "-r", "-t", "a", "-m", "1")
+    node.stop()
+    node.options = without_mqtt  # so that nobody deletes the message
+    sedge = Sedge(node.start())
+    sedge.run("topic", "delete", "mqtt")
+    sedge.run("topic", "create", "mqtt")
+    sedge.run("backup", tmp_path / "backup")
+    restored = Sedge(with_mqtt(new_node("new")).start())
+    restored.run("restore", tmp_path / "backup")
+    assert listed(restored) == {}
+
+
 def test_a_node_that_lacks_the_rules_of_the_files_publishes_nothing(new_node, tmp_path):
     (tmp_path / "rules.toml").write_text('[[mqtt_rule]]\nfilter = "f/#"\ntopic = "f"\n')
     mesh = Mesh(new_node, 2)
