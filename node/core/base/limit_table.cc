@@ -71,7 +71,8 @@ constexpr std::array kLimitRows{
     LimitRow{LimitId::peer_connections, "peer_connections", kOfNode, "connections at the peer port",
              "keep other programs off that port, or raise the limit of open files"},
     LimitRow{LimitId::http_connections, "http_connections", kOfNode, "connections at the HTTP port",
-             "a new one replaces the one idle longest, and API requests beyond 96 are refused; spread the clients over more nodes"},
+             "a new one replaces the one idle longest, and API requests beyond 96 are refused; spread the clients over "
+             "more nodes"},
     LimitRow{LimitId::kafka_connections, "kafka_connections", kOfNode, "connections at the Kafka port",
              "close clients, or spread them over more nodes"},
     LimitRow{LimitId::zmq_peers, "zmq_peers", kOfNode, "peers",

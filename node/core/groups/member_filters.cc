@@ -45,7 +45,8 @@ Status MemberFilters::admit(const ConsumerGroups& groups, const RequestStamp& st
         if (std::ranges::any_of(views, [view](const auto& each) { return each.second != view; })) {
             return {ErrorCode::inconsistent_protocol,
                     "the members of group '" + printable(named.group) +
-                        "' read with another filter, or may read other keys of some topic; each could skip records that another "
+                        "' read with another filter, or may read other keys of some topic; each could skip records "
+                        "that another "
                         "needs, so use the same user and filter, or a group of its own"};
         }
     }

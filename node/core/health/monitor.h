@@ -19,7 +19,11 @@
 
 namespace sedge::node {
 
-class Monitor final : public TopicListener, public PartitionRegisterListener, public Part, public EndWitness, private GroupListener {
+class Monitor final : public TopicListener,
+                      public PartitionRegisterListener,
+                      public Part,
+                      public EndWitness,
+                      private GroupListener {
   public:
     Monitor(const CoreContext& context, PeerSender& peers, const Cluster& cluster, const MemberStore& members,
             const LogAppender& appender, const PartitionDirectory& directory, GroupLog& groups, LogIntegrity& integrity,

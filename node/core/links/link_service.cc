@@ -136,8 +136,9 @@ void LinkService::propose(Now now, const ConnectionId& from, std::uint64_t corre
     std::string warning = unsealed_secret_text(edit.link, keyring_);
     if (edit.link.definition.from_end && !edit.link.definition.pull.empty() && !now.wall_is_trusted) {
         warning.append(warning.empty() ? "" : "; ")
-            .append("this node's clock is not synchronised, and decides where a pull from the end begins; if it is "
-                    "behind, older records arrive too. --from TIME needs no clock");
+            .append(
+                "this node's clock is not synchronised, and decides where a pull from the end begins; if it is "
+                "behind, older records arrive too. --from TIME needs no clock");
     }
     proposer_.propose(now, from, correlation_id, std::move(edit), std::move(warning));
 }

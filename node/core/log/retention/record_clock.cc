@@ -76,7 +76,8 @@ void RecordClock::mark_while_idle(Now now) {
                                                       : running_.is_due_while_idle(now.monotonic_ms);
     if (!ages_by_running_time_ || !is_due) return;
     // A full disk gets its space back only if the records go on ageing, but its reserve has room for few marks.
-    const bool takes_reserve = lifecycle_.is_shutting_down() || running_.now_ms(now.monotonic_ms) >= running_.mark_ms() + kFullDiskMarkMs;
+    const bool takes_reserve =
+        lifecycle_.is_shutting_down() || running_.now_ms(now.monotonic_ms) >= running_.mark_ms() + kFullDiskMarkMs;
     if (writes_.ensure_capacity(now, kNumberEntryBytes, takes_reserve ? RoomFor::sharing : RoomFor::records).ok())
         mark(now);
 }
