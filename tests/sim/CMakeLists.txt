@@ -165,7 +165,8 @@ sedge_test(NAME sim.far_planted_bugs COMMAND sedge-far-sim --prove --seeds 600)
 sedge_test(NAME sim.far_long COMMAND sedge-far-sim --seeds 2000 --jobs 2)
 sedge_test(NAME sim.far_silent_connection COMMAND sedge-far-sim --seed 7206927)
 sedge_test(NAME sim.far_false_gap COMMAND sedge-far-sim --seed 7102089)
-set_tests_properties(sim.far sim.far_planted_bugs sim.far_long sim.far_false_gap sim.far_silent_connection
+sedge_test(NAME sim.far_emptied_while_idle COMMAND sedge-far-sim --seed 1419)
+set_tests_properties(sim.far sim.far_planted_bugs sim.far_long sim.far_false_gap sim.far_silent_connection sim.far_emptied_while_idle
                      PROPERTIES TIMEOUT 1800 LABELS "sim")
 set_tests_properties(sim.far_long PROPERTIES PROCESSORS 2)
 sedge_test(NAME sim.far_small COMMAND sedge-far-sim --seeds 30)

@@ -103,6 +103,7 @@ void KafkaClient::poll(Moment& moment) {
         const bool was_spare =
             connection.failure() && connection.failure()->reason == "unreachable" && connection.is_idle();
         if (!was_spare) failure_ = failure_ ? failure_ : connection.failure();
+        has_lost_connection_ = has_lost_connection_ || was_spare;
         each = was_spare ? connections_.erase(each) : std::next(each);
     }
     if (!paused_.empty()) moment.wake_at(paused_.begin()->first);

@@ -66,6 +66,8 @@ class KafkaClient {
     std::uint64_t now_ms() const { return now_ms_; }
     const std::optional<LinkStall>& failure() const { return failure_; }
     std::uint64_t bytes_moved();
+    // Whether an idle connection has ended since the last call.
+    bool take_lost_connection() { return std::exchange(has_lost_connection_, false); }
     std::uint64_t throttled_until_ms() const { return access_.throttled_until_ms; }
 
     // Reads the brokers and these topics; with nullopt all topics that the link pulls.
@@ -100,6 +102,7 @@ class KafkaClient {
     std::map<std::pair<std::string, Lane>, BrokerConnection> connections_;
     std::uint64_t now_ms_ = 0;
     std::optional<LinkStall> failure_;
+    bool has_lost_connection_ = false;
 
     std::string cluster_id_;
     std::map<ApiKey, int> versions_;

@@ -140,6 +140,10 @@ void KafkaPush::on_produce(std::uint64_t correlation_id, const ProduceRequest& r
         return Status{ErrorCode::record_too_large,
                       "the service takes requests of " + std::to_string(profile.max_message_bytes) + " bytes"};
     };
+    // The cluster may have come back with an empty target. Without a transaction, this piece would then stay before the
+    // records that refill it.
+    if (is_open_ && !producer_->is_transactional() && !round_ && waiting_.empty() && client_.take_lost_connection())
+        queue_.fail_all({ErrorCode::busy, "a connection has ended"});
     const PieceQueue::Piece piece = queue_.admit(client_.now_ms(), correlation_id, request, std::move(batch), screen);
     if (!piece) return;
     if (memory_.in_doubt.erase(piece->source) > 0) memory_.may_have_doubled = true;
