@@ -6,6 +6,7 @@
 #include <tuple>
 
 #include "schema/mqtt/topic_tags.h"
+#include "schema/topics/partitioner.h"
 #include "schema/util/utf8.h"
 
 namespace sedge::gateway::mqtt {
@@ -40,6 +41,23 @@ bool was_replaced_by_gone(const Routes& routes, const RetainedValue& value, cons
            std::ranges::any_of(std::span(routes.seams()).subspan(next_seam_of(routes, value)), leads_there);
 }
 
+// A bound at the very end of a seam may be from before it, and the fence may have sent its record elsewhere. It must
+// not outrank the records there for as long as its own log stands still.
+bool is_left_at(const Seam& seam, const RetainedValue& value) {
+    const RetainedPlace& place = value.place;
+    if (place.kind != RetainedPlace::Kind::bound) return false;
+    const std::string& topic = value.topic->name();
+    const TopicOffsets* ends = find_offsets(seam.ends, topic);
+    if (ends == nullptr || place.partition >= ends->offsets.size() ||
+        place.point.offset != value.topic->end_in(seam.ends, place.partition))
+        return false;
+    const std::string_view name = value.message().topic;
+    const auto partitions = static_cast<std::uint32_t>(ends->offsets.size());
+    return topic_for(seam.former_rules, name) == topic &&
+           (topic_for(seam.rules, name) != topic ||
+            partition_of_key(as_bytes(name), partitions).value != place.partition);
+}
+
 // A message that found no room has left only its timestamp.
 bool is_same_message(RecordView one, RecordView other) {
     if (one.timestamp_ms != other.timestamp_ms) return false;
@@ -70,7 +88,8 @@ RetainedCopy::RetainedCopy(RecordView record, std::string_view topic, std::uint6
 std::size_t next_seam_of(const Routes& routes, const RetainedValue& value) {
     const auto next = std::ranges::find_if(routes.seams(), [&](const Routes::StoredSeam& each) {
         return value.topic->is_before(each.seam.ends, value.place.partition, value.place.point.offset,
-                                      value.place.point.epoch);
+                                      value.place.point.epoch) ||
+               is_left_at(each.seam, value);
     });
     return static_cast<std::size_t>(next - routes.seams().begin());
 }
