@@ -122,6 +122,9 @@ bool replaces(const Routes& routes, const RetainedValue& value, const RetainedVa
 bool stands_for(const Routes& routes, const RetainedValue& copy, const RetainedValue& record) {
     if (!copy.exists() || !record.place.is_exact() || copy.topic != record.topic || copy.id_tag != record.id_tag)
         return false;
+    // A node that skips the record cannot rank a copy without a place, so the keeper must write a better one. Only
+    // release 0.3 writes such copies for links.
+    if (!copy.place.is_known() && !record.message().is_copied) return false;
     const bool is_at_place =
         copy.place.is_exact()
             ? copy.place == record.place
