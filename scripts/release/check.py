@@ -7,10 +7,13 @@ from pathlib import Path
 
 from .parts import Parts
 from .results import Result, Results
+from .scope import unused_by
 
 RESULTS = "tests/release/results.jsonl"
-# A change of the results or of the manual outdates no result.
-CODE = ("--", ".", f":!{RESULTS}", ":!*.md")
+
+
+def _all_but(paths: tuple[str, ...]) -> list[str]:
+    return ["--", ".", *(f":!{path}" for path in paths)]
 
 
 class ReleaseCheck:
@@ -29,17 +32,11 @@ class ReleaseCheck:
                 raise SystemExit(f"release_check: there is no part '{pattern}'; --table lists them")
         return [name for name in self._parts if any(matches(name, pattern) for pattern in patterns)]
 
-    def due(self, only_head_counts: bool = False) -> list[str]:
-        return [
-            name
-            for name in self._parts
-            if not (result := self._result_of(name))
-            or not result.has_passed
-            or (only_head_counts and self._commits_since(result.commit) > 0)
-        ]
+    def due(self) -> list[str]:
+        return [name for name in self._parts if self._verdict(self._result_of(name)) != "passed"]
 
     def run(self, name: str) -> None:
-        commit, began, command = self._clean_commit(), time.monotonic(), self._parts[name]
+        commit, began, command = self._clean_commit(name), time.monotonic(), self._parts[name]
         print(f"{name}: {' '.join(command)}", flush=True)
         log_path = self._root / f"build/release_check/{name}.log"
         log_path.parent.mkdir(parents=True, exist_ok=True)
@@ -47,21 +44,20 @@ class ReleaseCheck:
             done = subprocess.run(
                 command, cwd=self._root, stdin=subprocess.DEVNULL, stdout=log, stderr=log, check=False
             )
-        if self._git("diff", "--name-only", commit, self._clean_commit(), *CODE):
+        if self._changed_files(name, commit, self._clean_commit(name)):
             raise SystemExit(f"release_check: the code has changed while {name} ran")
         self._results.store(Result(name, done.returncode == 0, commit, round(time.monotonic() - began), command))
         if done.returncode != 0:
             print(f"  failed; see {log_path}", flush=True)
 
     def table(self) -> str:
-        rows = [("part", "result", "commit", "commits since", "minutes")]
+        rows = [("part", "result", "commit", "files changed since", "minutes")]
         for name in self._parts:
             if result := self._result_of(name):
-                since = str(self._commits_since(result.commit))
-                verdict = "passed" if result.has_passed else "FAILED"
+                since, verdict = str(len(self._changed_files(name, result.commit))), self._verdict(result)
                 rows.append((name, verdict, result.commit[:8], since, f"{result.seconds / 60:.1f}"))
             else:
-                rows.append((name, "NOT RUN", "", "", ""))
+                rows.append((name, self._verdict(None), "", "", ""))
         widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
         return "\n".join("  ".join(map(str.ljust, row, widths)).rstrip() for row in rows)
 
@@ -77,11 +73,18 @@ class ReleaseCheck:
             else None
         )
 
-    def _commits_since(self, commit: str) -> int:
-        return int(self._git("rev-list", "--count", f"{commit}..HEAD", *CODE))
+    def _verdict(self, result: Result | None) -> str:
+        if result is None:
+            return "NOT RUN"
+        if not result.has_passed:
+            return "FAILED"
+        return "OUTDATED" if self._changed_files(result.part, result.commit) else "passed"
 
-    def _clean_commit(self) -> str:
-        if changes := self._git("status", "--porcelain", "--untracked-files=all", *CODE):
+    def _changed_files(self, name: str, since: str, until: str = "HEAD") -> list[str]:
+        return self._git("diff", "--name-only", since, until, *_all_but(unused_by(name))).splitlines()
+
+    def _clean_commit(self, name: str) -> str:
+        if changes := self._git("status", "--porcelain", "--untracked-files=all", *_all_but(unused_by(name))):
             raise SystemExit(f"release_check: a result names its commit, so commit these first:\n{changes}")
         return self._git("rev-parse", "HEAD")
 

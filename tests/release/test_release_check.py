@@ -45,12 +45,32 @@ def test_it_goes_on_with_what_has_not_passed(tree):
     }
 
     check, second = ReleaseCheck(tree, PARTS), commit(tree, "fix")
-    assert check.due() == ["sim.needy", "soak"]
+    assert rows(check)["sim.good"] == ["OUTDATED", first, "1"]
+    assert check.due() == list(PARTS)
     for name in check.due():
         check.run(name)
-    assert rows(check)["sim.good"] == ["passed", first, "1"]
     assert rows(check)["sim.needy"] == ["passed", second, "0"]
-    assert (check.due(), check.due(only_head_counts=True)) == ([], ["sim.good"])
+    assert check.due() == []
+
+
+@pytest.mark.parametrize(
+    "changed, outdated",
+    [
+        ("node/core/broker.cc", ["sim.mesh", "sim.mqtt", "soak.cut", "tsan"]),
+        ("node/io/storage/journal.h", ["sim.mesh", "sim.mqtt", "soak.cut", "tsan"]),
+        ("node/gateway/mqtt/engine.cc", ["sim.mqtt", "soak.cut", "tsan"]),
+        ("node/io/link/link_port.cc", ["soak.cut", "tsan"]),
+        ("tests/unit/io/config_test.cc", ["tsan"]),
+        ("docs/guide/console.png", []),
+    ],
+)
+def test_a_change_outdates_only_the_parts_that_run_it(tree, changed, outdated):
+    check = ReleaseCheck(tree, dict.fromkeys(["sim.mesh", "sim.mqtt", "soak.cut", "tsan"], ["true"]))
+    for name in check.due():
+        check.run(name)
+    (tree / changed).parent.mkdir(parents=True)
+    commit(tree, changed)
+    assert check.due() == outdated
 
 
 def test_another_clone_goes_on_with_the_committed_results(tree, tmp_path_factory):
@@ -62,7 +82,7 @@ def test_another_clone_goes_on_with_the_committed_results(tree, tmp_path_factory
     git(tree, "clone", ".", clone)
     check = ReleaseCheck(clone, PARTS)
     assert rows(check)["soak"] == ["passed", tested, "0"]
-    assert check.due(only_head_counts=True) == ["sim.good", "sim.needy"]
+    assert check.due() == ["sim.good", "sim.needy"]
 
 
 def test_the_rest_of_a_merge_conflict_is_named(tree):

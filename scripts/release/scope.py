@@ -1,0 +1,28 @@
+"""Which files a part does not run, so that their change keeps its result. A file that is not named here counts."""
+
+_NEVER_RUN = ("*.md", "docs", "scripts/release", "tests/release", "scripts/linting", ".ci")
+_BENCHMARKS = ("scripts/bench*",)
+_IN_PROCESS_TESTS = ("tests/sim", "tests/unit", "tests/fuzz", "tests/contract")
+_TESTS_OF_PROGRAMS = (
+    *(f"tests/{name}" for name in "arm cluster compat examples install interop kafka package python*".split()),
+    *("scripts/test*", "scripts/soak*", "scripts/interop", "client/examples", "client/python"),
+)
+# Of node/io, the simulators include the journal's interface and link nothing.
+_NOT_SIMULATED = (*_TESTS_OF_PROGRAMS, *_BENCHMARKS, "tests/unit", "tests/fuzz", "node/io/*.cc", "node/node.cc")
+_NOT_IN_LINK_WORLD = (*_NOT_SIMULATED, "node/gateway/http_api", "node/gateway/zmq_plain")
+
+_UNUSED: dict[str, tuple[str, ...]] = {
+    "sim": (*_NOT_IN_LINK_WORLD, "client", "tests/sim/mqtt"),
+    "sim.node": (*_NOT_SIMULATED, "client", "node/gateway", "tests/sim/mqtt"),
+    "sim.mesh": (*_NOT_SIMULATED, "client", "node/gateway", "tests/sim/mqtt"),
+    "sim.mqtt": _NOT_IN_LINK_WORLD,
+    "sim.ship": (*_NOT_SIMULATED, "node/gateway", "tests/sim/mqtt"),
+    "fuzz": (*_TESTS_OF_PROGRAMS, *_BENCHMARKS),
+    "bench": _IN_PROCESS_TESTS,
+    **dict.fromkeys(("soak", "interop", "franz_go", "languages"), (*_IN_PROCESS_TESTS, *_BENCHMARKS)),
+}
+
+
+def unused_by(part: str) -> tuple[str, ...]:
+    """As git's pathspecs."""
+    return (*_NEVER_RUN, *_UNUSED.get(part, _UNUSED.get(part.partition(".")[0], ())))
