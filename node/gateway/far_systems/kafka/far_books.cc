@@ -117,7 +117,8 @@ void FarBooks::check_target(const std::shared_ptr<Reading>& reading) {
         const auto longest = std::ranges::max_element(*found, {}, [](const auto& each) { return each.second; });
         const Offset present{static_cast<std::uint64_t>(std::max<std::int64_t>(longest->second, 0))};
         if (had == Offset{}) reading->local_book.set_target_end({PartitionIndex{longest->first}, present});
-        finish(*reading, present < had);
+        // Another source may have met the loss, and refilled the target, while this question was on its way.
+        finish(*reading, present < had || losses_.is_doubted(reading->question.sources.front()));
     };
     catalogue_.find_offsets(target, asked, KafkaCatalogue::kLatest, on_ends, Isolation::uncommitted);
 }
