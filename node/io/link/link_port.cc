@@ -64,7 +64,9 @@ class LinkPort::Running final : private gateway::link::Dialer {
     std::uint64_t next_turn_ms() const { return has_news_ ? 0 : std::min(next_poll_ms_, next_report_ms_); }
 
     // The poll before each report also lets a socket notice that its host name has been resolved.
-    void turn(Now now, LinkBoard& board) {
+    void turn(Now now, const AgeClock& ages, LinkBoard& board) {
+        age_clocks_ = {ages.wall_offset_ms == 0 ? 0 : now.monotonic_ms + ages.wall_offset_ms, ages.running_clock,
+                       now.monotonic_ms + ages.running_offset_ms};
         if (now.monotonic_ms < next_turn_ms()) return;
         // The responses to the surveys of each second are reported without a wake-up of their own.
         if (std::exchange(has_news_, false) && reports_quickly_) {
@@ -86,7 +88,7 @@ class LinkPort::Running final : private gateway::link::Dialer {
     }
 
     std::unique_ptr<gateway::link::FarSystem> far_system(const gateway::link::FarContext& context) override {
-        if (!worlds_) worlds_ = std::make_unique<LinkWorlds>(means_);
+        if (!worlds_) worlds_ = std::make_unique<LinkWorlds>(means_, age_clocks_);
         return make_far_system(context, worlds_->world_of(links_.at(context.link.id)));
     }
 
@@ -112,6 +114,7 @@ class LinkPort::Running final : private gateway::link::Dialer {
     std::map<std::uint64_t, WireMeter> meters_;
     const FarDealer::Shared shared_;
     const DialMeans means_;
+    sedge::mqtt::Moment age_clocks_;
     std::map<std::uint64_t, AssignedLink> links_;  // by id
     std::unique_ptr<LinkWorlds> worlds_;           // null until a link leads to another system
     gateway::link::LinkRunner runner_;             // owns the sockets, so it comes last
@@ -130,7 +133,7 @@ void LinkPort::on_turn(Now now) {
     if (!is_stopping_ && board_.version() != version_) follow_board();
     if (!running_) return;
     poller_.dispatch();
-    running_->turn(now, board_);
+    running_->turn(now, age_clock_, board_);
 }
 
 void LinkPort::follow_board() {

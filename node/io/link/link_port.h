@@ -32,6 +32,7 @@ class LinkPort final : public ClientPort {
     bool has_input() override { return channel_.has_request(); }
     std::vector<int> event_fds() const override { return {}; }
     void maintain() override {}
+    void on_age_clock(const AgeClock& clock) override { age_clock_ = clock; }
     void on_turn(Now now) override;
     std::uint64_t next_turn_ms() const override;
     // Links need no draining, because the receivers hold the cursors.
@@ -49,6 +50,7 @@ class LinkPort final : public ClientPort {
     gateway::RequestChannel channel_;
     RequestMessage message_;
     std::unique_ptr<Running> running_;  // null while the node has no link
+    AgeClock age_clock_;
     std::uint64_t version_ = 0;
     bool is_stopping_ = false;
 };

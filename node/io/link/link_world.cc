@@ -66,6 +66,7 @@ class LinkWorlds::World final : public gateway::link::FarWorld {
         using namespace std::chrono;
         return static_cast<std::uint64_t>(duration_cast<milliseconds>(system_clock::now().time_since_epoch()).count());
     }
+    sedge::mqtt::Moment age_clocks() const override { return worlds_.age_clocks_; }
 
   private:
     LinkWorlds& worlds_;
@@ -74,8 +75,8 @@ class LinkWorlds::World final : public gateway::link::FarWorld {
 };
 
 // The poller stands for a loop that always sleeps.
-LinkWorlds::LinkWorlds(const DialMeans& means)
-    : means_(means), watch_(means.poller, waker_.fd(), [this] {
+LinkWorlds::LinkWorlds(const DialMeans& means, const sedge::mqtt::Moment& age_clocks)
+    : means_(means), age_clocks_(age_clocks), watch_(means.poller, waker_.fd(), [this] {
           waker_.woken(true);
           while (waker_.take() || !waker_.prepare_sleep()) {
           }

@@ -14,8 +14,8 @@ namespace sedge::node {
 
 class LinkWorlds {
   public:
-    // `means` outlives this object, and this object its worlds. Throws std::system_error without descriptors.
-    explicit LinkWorlds(const DialMeans& means);
+    // The arguments outlive this object, and this object its worlds. Throws std::system_error without descriptors.
+    LinkWorlds(const DialMeans& means, const sedge::mqtt::Moment& age_clocks);
 
     std::unique_ptr<gateway::link::FarWorld> world_of(const AssignedLink& link);
 
@@ -24,6 +24,7 @@ class LinkWorlds {
     class Stream;
 
     const DialMeans& means_;
+    const sedge::mqtt::Moment& age_clocks_;
     Waker waker_;
     Poller::Watch watch_;
     // A handshake must not delay the nodes' own traffic. The thread uses the waker, so it comes last.

@@ -312,7 +312,8 @@ def test_an_empty_retained_message_clears_the_far_one(site, broker, new_device):
         assert arrived_so_far(new_device(server, f"{way}/#"), f"{way}/end") == []
 
 
-def test_a_retained_message_that_expires_on_its_way_clears_the_far_one(site, broker, new_device):
+def test_a_retained_message_that_expires_on_its_way_clears_the_far_one(new_node, broker, new_device):
+    site = with_mqtt(new_node("site", options=["--trust-clock"])).start()
     there = new_device(broker, "up/#")
     new_device(site, "down/#").publish("up/state", "old", retain=True)
     expired = b'{"key": "up/state", "value": "new", "timestamp_ms": 1700000000000}'
@@ -321,6 +322,18 @@ def test_a_retained_message_that_expires_on_its_way_clears_the_far_one(site, bro
     link_to(site, url(broker), "--push", "mqtt")
     received_through(there, ("up/state", ""))
     assert arrived_so_far(new_device(broker, "up/#"), "up/end") == []
+
+
+def test_a_clock_that_is_set_after_a_publish_does_not_expire_it(new_node, broker, new_device):
+    site = with_mqtt(new_node("site", options=["--trust-clock"])).start()
+    there, device, then_ms = new_device(broker, "up/#"), new_device(site, "down/#"), 1_700_000_000_000
+    for clock, confirmed_ms in (("right", then_ms), ("behind", 0)):
+        record = json.dumps({"key": "up/clock", "value": clock, "timestamp_ms": then_ms})
+        headers = ("-H", "mqtt.message_expiry=3600", "-H", f"mqtt.since={then_ms}/{confirmed_ms}/0/0/1")
+        Sedge(site).run("produce", "mqtt", "--input", "json", *headers, stdin=record.encode())
+    device.publish("up/end", "end", MessageExpiryInterval=3600)
+    link_to(site, url(broker), "--push", "mqtt")
+    assert received_through(there, ("up/end", "end"))[:-1] == [("up/clock", "behind")]
 
 
 def test_both_directions_share_a_filter_without_an_echo(site, broker, uplink, new_device):

@@ -43,6 +43,7 @@ class FarNet::World final : public gateway::link::FarWorld {
         return nullptr;
     }
     std::uint64_t wall_ms() const override { return net_.time_.clock.wall_ms(); }
+    sedge::mqtt::Moment age_clocks() const override { return {.wall_ms = wall_ms()}; }
 
   private:
     FarNet& net_;

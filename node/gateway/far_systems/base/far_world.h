@@ -10,6 +10,7 @@
 
 #include "schema/access.h"
 #include "schema/links.h"
+#include "schema/mqtt/session_record.h"
 
 namespace sedge::gateway::link {
 
@@ -57,6 +58,8 @@ class FarWorld {
     virtual const std::vector<std::string>& dropped_filters() const = 0;
     virtual std::unique_ptr<ScramLogin> begin_scram(ScramMechanism mechanism, std::string_view user) = 0;
     virtual std::uint64_t wall_ms() const = 0;
+    // The present, by the clocks that age messages.
+    virtual sedge::mqtt::Moment age_clocks() const = 0;
 };
 
 }  // namespace sedge::gateway::link

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "node/gateway/far_systems/mqtt/echo_marks.h"
-#include "node/gateway/mqtt/base/message.h"
+#include "node/gateway/mqtt/base/clock_stamp.h"
 #include "schema/mqtt/topic_names.h"
 #include "schema/remote/remote_rules.h"
 #include "schema/util/printable.h"
@@ -36,9 +36,10 @@ FarMessages::FarMessages(const FarContext& context, const BrokerTerms& terms)
       device_(profile_.has_device_topics ? azure_device_of(context.link.remote.user) : "") {}
 
 std::optional<mqtt::Publish> FarMessages::make(const RecordView& record, const BatchExtension& way,
-                                               std::uint64_t wall_ms) {
+                                               const mqtt::Moment& now) {
     const mqtt::MqttMessage message(record);
-    const bool is_expired = message.is_expired(message.age_ms_at(wall_ms));
+    const std::uint64_t age_ms = message.expiry_s ? mqtt::proven_age_ms(message, now) : 0;
+    const bool is_expired = message.is_expired(age_ms);
     if (is_expired && !(message.retain && terms_.retains)) return std::nullopt;
     if (profile_.has_device_topics) {
         topic_ = "devices/" + device_ + "/messages/events/" + (record.key ? "key=" : "");
@@ -46,7 +47,7 @@ std::optional<mqtt::Publish> FarMessages::make(const RecordView& record, const B
     } else {
         topic_.assign(prefix_).append(message.topic);
     }
-    mqtt::Publish publish = message.to_publish(terms_.version, message.age_ms_at(wall_ms));
+    mqtt::Publish publish = message.to_publish(terms_.version, age_ms);
     if (is_expired) {  // it has still replaced the message that the broker retains
         publish.payload = {};
         publish.properties.message_expiry_s.reset();
@@ -69,10 +70,10 @@ std::optional<mqtt::Publish> FarMessages::make(const RecordView& record, const B
     return publish;
 }
 
-Status FarMessages::check(const RecordView& record, const BatchExtension& way, std::uint64_t wall_ms) {
+Status FarMessages::check(const RecordView& record, const BatchExtension& way, const mqtt::Moment& now) {
     if (!record.key && !profile_.has_device_topics)
         return {ErrorCode::invalid_record, "it has no key, which would be its MQTT topic"};
-    std::optional<mqtt::Publish> publish = make(record, way, wall_ms);
+    std::optional<mqtt::Publish> publish = make(record, way, now);
     if (!publish) return {};
     const auto invalid = [this](const std::string& cause) {
         return Status{ErrorCode::invalid_record,

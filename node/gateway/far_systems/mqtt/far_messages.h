@@ -16,10 +16,10 @@ class FarMessages {
     // `terms` outlives this object.
     FarMessages(const FarContext& context, const BrokerTerms& terms);
 
-    Status check(const RecordView& record, const BatchExtension& way, std::uint64_t wall_ms);
+    Status check(const RecordView& record, const BatchExtension& way, const mqtt::Moment& now);
     // Without a packet id; nullopt if it has expired and is not retained. Valid until the next call, and as long as the
     // record.
-    std::optional<mqtt::Publish> make(const RecordView& record, const BatchExtension& way, std::uint64_t wall_ms);
+    std::optional<mqtt::Publish> make(const RecordView& record, const BatchExtension& way, const mqtt::Moment& now);
 
   private:
     const FarContext& context_;

@@ -77,8 +77,8 @@ void MqttPush::answer_histories() {
 // --- Publishing ---
 
 void MqttPush::on_produce(std::uint64_t correlation_id, const ProduceRequest& request, Buffer batch) {
-    const auto screen = [this, wall_ms = world_.wall_ms()](const RecordView& record, const BatchExtension& way) {
-        return messages_.check(record, way, wall_ms);
+    const auto screen = [this, clocks = world_.age_clocks()](const RecordView& record, const BatchExtension& way) {
+        return messages_.check(record, way, clocks);
     };
     if (auto piece = queue_.admit(now_ms_, correlation_id, request, std::move(batch), screen))
         unsent_.push_back(std::move(piece));
@@ -127,13 +127,14 @@ bool MqttPush::is_replaced_later(Offset offset) const {
 }
 
 void MqttPush::publish(Moment& moment) {
-    const std::uint64_t wall_ms = world_.wall_ms(), now_us = moment.now_ms() * 1'000;
+    const mqtt::Moment clocks = world_.age_clocks();
+    const std::uint64_t now_us = moment.now_ms() * 1'000;
     while (find_next_record() && reader_) {
         const Offset offset = reader_->offset();
         const bool is_alone = memory_.refusals.must_go_alone(unsent_.front()->place_of(offset));
         if (!may_publish(moment, is_alone)) return;
         has_record_ = false;
-        std::optional<mqtt::Publish> publish = messages_.make(record_, unsent_.front()->extension, wall_ms);
+        std::optional<mqtt::Publish> publish = messages_.make(record_, unsent_.front()->extension, clocks);
         if (!publish) continue;
         if (publish->retain && !memory_.retained.allows(moment, publish->topic)) {
             has_record_ = !is_replaced_later(offset);

@@ -4,6 +4,8 @@
 #include <array>
 #include <utility>
 
+#include "node/gateway/mqtt/base/clock_stamp.h"
+
 namespace sedge::gateway::mqtt {
 namespace {
 
@@ -75,14 +77,7 @@ Moment EngineContext::moment(std::uint64_t ago_ms) const {
     return {is_dated ? now_.confirmed_wall_ms - ago_ms : 0, now_.running_clock, now_.running_ms - ago_ms};
 }
 
-// Running time counts modulo 2^64, since a moment may lie before the node's first start.
-std::uint64_t EngineContext::age_ms(const Moment& since) const {
-    const bool is_dated = since.wall_ms >= kEarliestRealTimeMs && now_.confirmed_wall_ms > since.wall_ms;
-    const auto run_ms = static_cast<std::int64_t>(now_.running_ms - since.running_ms);
-    const bool has_run = since.clock != 0 && since.clock == now_.running_clock && run_ms > 0;
-    return std::max(is_dated ? now_.confirmed_wall_ms - since.wall_ms : 0,
-                    has_run ? static_cast<std::uint64_t>(run_ms) : 0);
-}
+std::uint64_t EngineContext::age_ms(const Moment& since) const { return proven_age_ms(since, moment()); }
 
 // SplitMix64.
 std::uint64_t EngineContext::random_number() {

@@ -1,52 +1,16 @@
 #include "node/gateway/mqtt/base/message_ages.h"
 
 #include <algorithm>
-#include <utility>
-#include <vector>
 
+#include "node/gateway/mqtt/base/clock_stamp.h"
 #include "node/gateway/mqtt/base/engine_context.h"
-#include "schema/mqtt/topic_names.h"
 #include "schema/util/printable.h"
-#include "schema/util/quantity.h"
 
 namespace sedge::gateway::mqtt {
 namespace {
 
 constexpr std::uint64_t kReadingEveryMs = 600'000;
-constexpr std::size_t kMaxReadings = 1'024, kMaxPassedOnReadings = 64;
-
-struct ClockStamp {
-    std::uint64_t timestamp_ms = 0;
-    Moment moment{};
-    std::uint64_t incarnation = 0;
-    std::vector<std::pair<std::uint64_t, std::uint64_t>>
-        others{};  // of a reading: incarnations, and their running times
-};
-
-std::optional<ClockStamp> parse_clock_stamp(std::string_view text) {
-    ClockStamp stamp;
-    TopicLevels parts(text);
-    for (std::uint64_t* field : {&stamp.timestamp_ms, &stamp.moment.wall_ms, &stamp.moment.clock,
-                                 &stamp.moment.running_ms, &stamp.incarnation}) {
-        const auto number = parts.is_done() ? std::nullopt : parse_whole_number(parts.next());
-        if (!number) return std::nullopt;
-        *field = *number;
-    }
-    while (!parts.is_done() && stamp.others.size() < kMaxPassedOnReadings) {
-        const auto incarnation = parse_whole_number(parts.next());
-        const auto running_ms = parts.is_done() ? std::nullopt : parse_whole_number(parts.next());
-        if (!incarnation || !running_ms) break;
-        stamp.others.emplace_back(*incarnation, *running_ms);
-    }
-    return stamp;
-}
-
-// A program that writes an old record's headers again gives it a new timestamp.
-std::optional<ClockStamp> clock_stamp_of(const RecordView& record) {
-    const auto header = std::ranges::find(record.headers, kSinceHeader, &RecordHeader::name);
-    auto stamp = header == record.headers.end() ? std::nullopt : parse_clock_stamp(as_text(header->value));
-    return stamp && stamp->timestamp_ms == record.timestamp_ms ? stamp : std::nullopt;
-}
+constexpr std::size_t kMaxReadings = 1'024;
 
 }  // namespace
 
