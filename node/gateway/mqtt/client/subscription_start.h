@@ -28,14 +28,14 @@ class SubscriptionStart {
     const std::shared_ptr<RetainedCut>& cut() const { return cut_; }
 
   private:
-    bool has_read_seams();
+    bool has_read_seams(std::optional<LogTail::SyncTicket>& sync);
     bool has_ends(const std::vector<TopicFeed*>& feeds);
     bool may_have_retained(std::string_view filter) const;
 
     SessionCore& core_;
     const std::uint64_t deadline_ms_;
     std::uint64_t routes_version_ = 0;
-    std::optional<LogTail::SyncTicket> sync_;
+    std::optional<LogTail::SyncTicket> sync_, cut_sync_;
     std::optional<EndsQuery> ends_;
     std::shared_ptr<RetainedCut> cut_;
     bool has_matches_ = false;
