@@ -78,6 +78,7 @@ bool FeedReader::fit_routes() {
         fitting.skips_seams |= !knew_seams;
         fitting.missing = needed_feeds(SIZE_MAX);
         detach_all_but(fitting.missing);
+        passed_seam_ = 0;
         fitting.ends.reset();
     }
     if (fitting.ends && fitting.ends->is_done() && (!fitting.open_ends || fitting.open_ends->is_done())) {
@@ -283,12 +284,27 @@ std::uint64_t FeedReader::position_of(const Attachment& attachment, std::uint32_
     return cursor.is_live ? std::max(cursor.next, attachment.feed->live_position(partition)) : cursor.next;
 }
 
+// Whether the reader is owed records before the seam in a topic that it could not attach yet.
+bool FeedReader::lacks_cursor_before(const Routes::StoredSeam& seam) const {
+    if (!fitting_) return false;
+    for (TopicFeed* feed : fitting_->missing) {
+        const TopicOffsets* ends = find_offsets(seam.seam.ends, feed->name());
+        if (ends == nullptr) continue;
+        const Offsets* first = first_seam_for(*feed);
+        for (std::uint32_t partition = 0; partition < ends->offsets.size(); ++partition) {
+            if (start_in(*feed, partition, first).value_or(UINT64_MAX) < ends->offsets[partition]) return true;
+        }
+    }
+    return false;
+}
+
 // The first seam that some cursor has not reached. One that is in doubt may yet go back.
 const Routes::StoredSeam* FeedReader::open_seam() {
     const auto& seams = feeds_.routes().seams();
     if (seams.empty() || seams.back().number <= passed_seam_) return nullptr;
     for (const Routes::StoredSeam& seam : seams) {
         if (seam.number <= passed_seam_) continue;
+        if (lacks_cursor_before(seam)) return &seam;
         for (Attachment& each : attachments_) {
             fit(each);
             for (std::uint32_t partition = 0; partition < each.cursors.size(); ++partition) {
@@ -303,7 +319,7 @@ const Routes::StoredSeam* FeedReader::open_seam() {
 
 // The offset from which on the cursor may offer nothing yet.
 std::uint64_t FeedReader::limit_of(const Attachment& attachment, std::uint32_t partition) {
-    if (!is_fitted() && !(fitting_ && fitting_->has_failed)) return 0;
+    if (!is_fitted() && !(fitting_ && fitting_->has_failed && fitting_->version == feeds_.routes().version())) return 0;
     if (const Routes::StoredSeam* seam = open_seam()) return attachment.feed->end_at(*seam, partition);
     return hold_ == nullptr ? UINT64_MAX : attachment.feed->offset_in(*hold_, partition).value_or(UINT64_MAX);
 }

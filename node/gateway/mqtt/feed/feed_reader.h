@@ -144,6 +144,7 @@ class FeedReader {
     static std::uint32_t epoch_of(const Attachment& attachment, std::uint32_t partition);
     static bool is_backlog(Attachment& attachment, std::uint32_t partition, const ChunkRecord& record);
     static std::uint64_t position_of(const Attachment& attachment, std::uint32_t partition);
+    bool lacks_cursor_before(const Routes::StoredSeam& seam) const;
     const Routes::StoredSeam* open_seam();
     std::uint64_t limit_of(const Attachment& attachment, std::uint32_t partition);
     bool catch_up_once();
