@@ -30,9 +30,9 @@ std::span<const MqttBugName> mqtt_bugs() {
         MqttBugName{MqttBug::no_seal, "no_seal", 516},
         MqttBugName{MqttBug::always_valid, "always_valid"},
         MqttBugName{MqttBug::needs_nothing, "needs_nothing", 673},
-        MqttBugName{MqttBug::forget_mark, "forget_mark", 1770},
+        MqttBugName{MqttBug::forget_mark, "forget_mark", 1821},
         MqttBugName{MqttBug::forget_seam_ends, "forget_seam_ends"},
-        MqttBugName{MqttBug::trust_linger, "trust_linger", 35},
+        MqttBugName{MqttBug::trust_linger, "trust_linger", 40},
     };
     return kAll;
 }
