@@ -1,5 +1,6 @@
 # What the scripts share. Sourced, not run: the caller has set -euo pipefail.
 root="$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)"
+cached_compiler="$root/scripts/building/cached_compiler"  # also for a script that points root at another commit's tree
 
 # Nodes that are started here have nothing to do with one that is installed on this machine, nor with its mesh.
 export SEDGE_CONFIG="${SEDGE_CONFIG:-/dev/null}"
@@ -23,7 +24,7 @@ configure() {
     [ -x "$ninja" ] || ninja="$(command -v ninja)" || die "ninja is missing: run scripts/setup"
     local options=("-DCMAKE_MAKE_PROGRAM=$ninja")
     if command -v ccache >/dev/null; then
-        options+=("-DCMAKE_CXX_COMPILER_LAUNCHER=$root/scripts/building/cached_compiler")
+        options+=("-DCMAKE_CXX_COMPILER_LAUNCHER=$cached_compiler")
         export CCACHE_BASEDIR="$root" CCACHE_NOHASHDIR=1
         export CCACHE_SLOPPINESS=include_file_ctime,include_file_mtime,pch_defines,time_macros  # for precompiled headers
     fi
