@@ -170,6 +170,50 @@ TEST_CASE("a retained message does not follow its successor, when a seam makes t
     CHECK(got.back() == "2");
 }
 
+TEST_CASE("a resumed session gets no retained message from behind a seam that its node has not read", "[late_node]") {
+    MqttWorld world(4, 3);
+    ScriptedClient publisher(world, lasting_connect("p"));
+    publisher.publish("t/a", "1", kQos1, true);
+    publisher.publish("t/0", "0", kQos1, true);
+    ScriptedClient loads_the_copies(world, clean_connect(""), 2);
+    loads_the_copies.subscribe({"t/0", kQos1});
+    {
+        mq::Connect narrow = lasting_connect("s");
+        narrow.properties.receive_maximum = 1;
+        ScriptedClient first(world, narrow);
+        first.acknowledges = false;
+        first.subscribe({"t/#", kQos1});
+        REQUIRE(first.take(1) == Texts{"0"});
+    }
+    world.pass(2'000);
+    // The cut waits for the copies while the rule changes, and the seam arrives long after them.
+    bool is_connected = false;
+    const std::uint64_t began_us = world.time.clock.now_us();
+    world.around.response_delay_us = [&](std::size_t node, const RequestBody& body) -> std::uint64_t {
+        const auto* fetch = std::get_if<FetchRequest>(&body);
+        const auto* end = std::get_if<ListOffsetsRequest>(&body);
+        if (node != 2) return 0;
+        std::uint64_t until_us = began_us;
+        if (end != nullptr && end->topic == kMqttRetainedTopic) until_us += 4'000'000;
+        if (fetch != nullptr && fetch->topic == kMqttSessionsTopic && is_connected) until_us += 9'000'000;
+        return until_us - std::min(until_us, world.time.clock.now_us());
+    };
+    ScriptedClient resumed(world, lasting_connect("s"), 2);
+    is_connected = true;
+    const ScriptedClient other(world, lasting_connect("other"));  // its claim ends the fetch that is under way
+    world.pass(500);
+    REQUIRE(world.ask(AddMqttRuleRequest{"t/#", "moved"}).error() == nullptr);
+    world.pass(1'000);
+    publisher.publish("t/a", "2");
+    publisher.publish("t/a", "3", kQos1, true);
+    REQUIRE(world.read_all("moved").size() == 2);
+    world.pass(15'000);
+    const Texts got = resumed.take(2);
+    CAPTURE(got);
+    CHECK(std::ranges::is_sorted(got));
+    CHECK(std::ranges::count(got, "2") == 1);
+}
+
 TEST_CASE("health hears of QoS 0 that a relayed message has overtaken, and of nothing else", "[late_node]") {
     const bool is_held_up = GENERATE(false, true);
     MqttWorld world(4, 3);

@@ -79,6 +79,7 @@ bool SubscriptionSet::resume() {
 
 void SubscriptionSet::suspend() {
     start_.reset();
+    resumed_start_.reset();
     if (!reader_) return;
     cursors_ = reader_->positions(cursors_);
     reader_.reset();
@@ -332,6 +333,7 @@ void SubscriptionSet::remove_scan(const Subscriptions::value_type& subscription)
     const auto found = scan_index_.find(subscription.first);
     if (found == scan_index_.end()) return;
     if (reader_ && found->second == scans_.begin()) reader_->hold_at(nullptr);
+    if (!found->second->cut) resumed_start_.reset();
     scans_.erase(found->second);
     scan_index_.erase(found);
     if (scans_.empty()) overtaking_.reset();
@@ -354,7 +356,26 @@ void SubscriptionSet::scan_after_outage() {
     }
 }
 
-// Scans without a cut share one. During an outage it takes the messages that the node has.
+// nullptr, and the task is woken, until it is found. During an outage a clean session takes what the node has.
+std::shared_ptr<RetainedCut> SubscriptionSet::find_cut(const std::vector<std::string_view>& filters) {
+    SessionServices& services = core_.services;
+    if (core_.is_persistent()) {
+        if (!resumed_start_) resumed_start_ = std::make_unique<SubscriptionStart>(core_);
+        if (resumed_start_->advance(filters, filters) == SubscriptionStart::Outcome::found)
+            return std::exchange(resumed_start_, nullptr)->cut();
+        core_.task.wait();
+        return nullptr;
+    }
+    std::vector<TopicFeed*> feeds;
+    for (const std::string_view filter : filters) services.feeds.add_feeds_of(filter, feeds);
+    auto cut = std::make_shared<RetainedCut>(services.context, services.retained, services.retained_logs,
+                                             std::move(feeds), std::vector<TopicOffsets>());
+    if (services.retained.need() && (!reader()->is_fitted() || !services.retained.tail().in_touch_since_ms()))
+        cut->give_up();
+    return cut;
+}
+
+// Scans without a cut share one.
 SubscriptionSet::Scan* SubscriptionSet::next_scan() {
     SessionServices& services = core_.services;
     if (early_scans_) {
@@ -367,14 +388,10 @@ SubscriptionSet::Scan* SubscriptionSet::next_scan() {
         core_.task.wait();
         return nullptr;
     }
-    std::vector<TopicFeed*> feeds;
+    std::vector<std::string_view> filters;
     for (auto each = scans_.begin(); each != scans_.end() && !each->cut; ++each)
-        services.feeds.add_feeds_of(each->subscription->first, feeds);
-    const auto cut = std::make_shared<RetainedCut>(services.context, services.retained, services.retained_logs,
-                                                   std::move(feeds), std::vector<TopicOffsets>());
-    if (!core_.is_persistent() && services.retained.need() &&
-        (!reader()->is_fitted() || !services.retained.tail().in_touch_since_ms()))
-        cut->give_up();
+        filters.push_back(each->subscription->first);
+    const std::shared_ptr<RetainedCut> cut = find_cut(filters);
     for (auto each = scans_.begin(); each != scans_.end() && !each->cut; ++each) {
         each->cut = cut;
         if (core_.is_persistent() || reader()->is_fitted()) continue;
@@ -386,6 +403,7 @@ SubscriptionSet::Scan* SubscriptionSet::next_scan() {
 
 // An open transaction need not hold up the scan, unless the session is owed the records behind that transaction.
 const std::vector<TopicOffsets>* SubscriptionSet::place_of(const Scan& scan) {
+    if (!scan.cut) return nullptr;
     if (scan.cut->is_done(core_.task)) return &scan.cut->ends();
     if (!scan.is_new || core_.is_persistent()) return nullptr;
     const std::string& filter = scan.subscription->first;

@@ -28,7 +28,7 @@ class SubscriptionSet {
     // Of a subscription whose retained messages are still to be sent.
     struct Scan {
         Subscriptions::value_type* subscription = nullptr;
-        std::shared_ptr<RetainedCut> cut{};  // nullptr if it was not made at SUBSCRIBE
+        std::shared_ptr<RetainedCut> cut{};  // nullptr until it is found
         bool is_new = false, follows_outage = false;
     };
 
@@ -58,7 +58,7 @@ class SubscriptionSet {
     // Nothing if no subscription, other than a shared one, wants the message. A relayed message has no place.
     std::optional<DeliveryTerms> terms_for(const MqttMessage& message, const RecordPlace& place) const;
     const StoredSubscription* find(std::string_view text) const;
-    // The oldest, with a cut; nullptr if there is none, or the retained messages cannot be loaded.
+    // The oldest; nullptr if there is none, or the retained messages cannot be loaded.
     Scan* next_scan();
     // Where the reader must stand when the scan's messages are sent; nullptr, and the task is woken, until that is
     // known.
@@ -97,6 +97,7 @@ class SubscriptionSet {
     void count(const Subscriptions::value_type& subscription, bool is_added);
     void add_scan(Scan scan);
     void scan_after_outage();
+    std::shared_ptr<RetainedCut> find_cut(const std::vector<std::string_view>& filters);
     void remove_scan(const Subscriptions::value_type& subscription);
     bool is_before_cut(const std::string& text, const RecordPlace& place) const;
 
@@ -109,7 +110,7 @@ class SubscriptionSet {
     std::vector<const Subscriptions::value_type*> wildcards_;  // not shared
     std::vector<TopicOffsets> cursors_;                        // until the reader has taken them over
     std::optional<FeedReader> reader_;
-    std::unique_ptr<SubscriptionStart> start_;
+    std::unique_ptr<SubscriptionStart> start_, resumed_start_;
     std::list<Scan> scans_;  // in the order of their cuts
     ScanIndex scan_index_;
     std::unique_ptr<EarlyScans> early_scans_;

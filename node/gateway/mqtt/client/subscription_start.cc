@@ -26,7 +26,7 @@ SubscriptionStart::Outcome SubscriptionStart::advance(const std::vector<std::str
                                              std::move(feeds), ends_->offsets());
     if (!cut_->has_synced(core_.task)) return open;
     has_matches_ =
-        has_matches_ || !cut_->has_read_logs() ||
+        needs_cut_ || has_matches_ || !cut_->has_read_logs() ||
         std::ranges::any_of(retaining, [this](std::string_view filter) { return may_have_retained(filter); });
     if (!has_matches_) cut_.reset();
     // The records behind an unread seam would follow a retained message that is newer than they are. Such a

@@ -19,6 +19,8 @@ class SubscriptionStart {
 
     SubscriptionStart(SessionCore& core, std::uint64_t patience_ms)
         : core_(core), deadline_ms_(core.context().now_ms() + patience_ms) {}
+    // For a stored session that is still owed retained messages. It is never late, and always finds a cut.
+    explicit SubscriptionStart(SessionCore& core) : core_(core), deadline_ms_(UINT64_MAX / 2), needs_cut_(true) {}
 
     // `retaining` are those of the filters that want retained messages. The task must wait() while it is pending.
     Outcome advance(const std::vector<std::string_view>& filters, const std::vector<std::string_view>& retaining);
@@ -34,6 +36,7 @@ class SubscriptionStart {
 
     SessionCore& core_;
     const std::uint64_t deadline_ms_;
+    const bool needs_cut_ = false;
     std::uint64_t routes_version_ = 0;
     std::optional<LogTail::SyncTicket> sync_, cut_sync_;
     std::optional<EndsQuery> ends_;
