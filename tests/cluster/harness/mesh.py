@@ -50,6 +50,10 @@ class Mesh:
 
         wait_until(together, "the mesh comes together")
 
+    def wait_for_feature_level(self):
+        """A new mesh begins at level 1, and rises once every member is known."""
+        wait_until(lambda: any(" feature_level " in node.log() for node in self.nodes), "the mesh has its feature level")
+
     def running(self):
         return [node for node in self.nodes if node.running()]
 

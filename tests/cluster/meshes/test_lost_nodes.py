@@ -15,7 +15,7 @@ def test_the_survivor_of_two_goes_on_and_the_voter_is_fenced(new_node: Callable[
     mesh = Mesh(new_node, 2).start()
     voter, survivor = mesh.nodes
     at_voter, at_survivor = Sedge(voter), Sedge(survivor)
-    wait_until(lambda: any("feature_level" in node.log() for node in mesh.nodes), "the mesh has feature level 2")
+    mesh.wait_for_feature_level()
     mesh.create_topic("t", replicas=2, min_insync="1")
     mesh.create_topic("strict", replicas=2, min_insync="2")
     at_voter.run("produce", "t", stdin=b"both\n")
@@ -69,7 +69,7 @@ def test_a_node_without_its_peers_serves_readers_of_the_nearest_replica(new_node
 def test_names_are_forgotten_while_a_node_is_dead(new_node: Callable[..., Node]) -> None:
     mesh = Mesh(new_node, 3).start()
     first, _, away = mesh.nodes
-    wait_until(lambda: any("feature_level" in node.log() for node in mesh.nodes), "the mesh has feature level 2")
+    mesh.wait_for_feature_level()
     for name in ("stays", "goes"):
         mesh.create_topic(name)
     away.kill()

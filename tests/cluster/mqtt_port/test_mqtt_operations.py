@@ -283,7 +283,7 @@ def test_absent_readers_get_the_records_that_a_new_disk_has_at_their_offsets(new
     sedge.run(*produce, stdin=b"lost\nlost\n")
     assert len(sedge.lines("consume", "plant", "-g", "g", "-e")) == 2
     panel = absent_subscriber(node, "plant/#")
-    wait_until(lambda: any("feature level 4" in each.log() for each in mesh.nodes), "the mesh has its level")
+    mesh.wait_for_feature_level()
     holder.stop()
     holder.start()
     sedge.run("cluster", "wait")

@@ -28,7 +28,7 @@ def churned_mesh(nodes: Nodes, size: int, dead: int, topics: int) -> Row:
     mesh = Mesh(nodes.make, size, segment_bytes=SEGMENT_BYTES).start()
     first = mesh.nodes[0]
     if size > 1:  # a new mesh forgets nothing before that
-        wait_until(lambda: any("feature_level" in node.log() for node in mesh.nodes), "the mesh has feature level 2")
+        mesh.wait_for_feature_level()
     for name in ("stays", "goes"):
         mesh.create_topic(name, replicas=size)
     with Client(first) as client:
