@@ -118,6 +118,32 @@ TEST_CASE("records wait for a seam that their reader's node has not read, howeve
     CHECK(counters_of(world, 2).gaps == 0);
 }
 
+TEST_CASE("subscribers keep their order at a node that hears of new partitions after their seam", "[late_node]") {
+    MqttWorld world(3, 3);
+    ScriptedClient subscriber(world, lasting_connect("s"), 2), publisher(world, lasting_connect("p"), 0);
+    ScriptedClient newcomer(world, clean_connect(""), 2);
+    subscriber.subscribe({"t/#", kQos1});
+    publisher.publish("t/a", "1");
+    REQUIRE(subscriber.take(1).size() == 1);
+    const std::uint64_t until_us = world.time.clock.now_us() + 8'000'000;
+    delay_responses<DescribeTopicRequest>(world, 2, "mqtt", 8'000);
+    REQUIRE(world.ask(AlterTopicRequest{"mqtt", {{"partitions", "7"}}}).error() == nullptr);
+    world.pass(3'000);
+    publisher.publish("t/a", "2");
+    publisher.publish("t/a", "3", kQos1, true);
+    REQUIRE(world.read_all("mqtt").back().partition > 0);
+    if (GENERATE(false, true)) {
+        REQUIRE(world.ask(AddMqttRuleRequest{"t/#", "moved"}).error() == nullptr);
+        publisher.publish("t/a", "4");
+        REQUIRE(world.time.clock.now_us() < until_us);
+        CHECK(subscriber.take(3) == Texts{"2", "3", "4"});
+    } else {
+        newcomer.subscribe({"t/#", kQos1});
+        world.pass(10'000);
+        CHECK(newcomer.take(1) == Texts{"3"});
+    }
+}
+
 TEST_CASE("QoS 0 behind an open transaction belongs to the backlog", "[late_node]") {
     MqttWorld world(4, 1);
     ScriptedClient publisher(world, lasting_connect("p"));

@@ -43,6 +43,11 @@ bool SubscriptionStart::has_read_seams(std::optional<LogTail::SyncTicket>& sync)
 }
 
 bool SubscriptionStart::has_ends(const std::vector<TopicFeed*>& feeds) {
+    for (const Routes::StoredSeam& seam : core_.services.mesh.routes().seams()) {
+        if (std::ranges::none_of(feeds, [&](TopicFeed* feed) { return feed->lacks_partitions_of(seam); })) continue;
+        ends_.reset();
+        return false;
+    }
     const std::uint64_t version = core_.services.mesh.routes().version();
     const auto is_queried = [this](const TopicFeed* feed) {
         return ends_ && std::ranges::any_of(ends_->ends(), [&](const auto& each) { return each.first == feed; });

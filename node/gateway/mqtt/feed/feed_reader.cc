@@ -306,6 +306,7 @@ const Routes::StoredSeam* FeedReader::open_seam() {
         if (seam.number <= passed_seam_) continue;
         if (lacks_cursor_before(seam)) return &seam;
         for (Attachment& each : attachments_) {
+            if (each.feed->lacks_partitions_of(seam)) return &seam;
             fit(each);
             for (std::uint32_t partition = 0; partition < each.cursors.size(); ++partition) {
                 const bool is_doubted = std::ranges::count(each.doubts, partition, &Doubt::partition) > 0;

@@ -62,6 +62,13 @@ std::optional<std::uint64_t> TopicFeed::offset_in(const std::vector<TopicOffsets
     return highest;
 }
 
+bool TopicFeed::lacks_partitions_of(const Routes::StoredSeam& seam) {
+    const TopicOffsets* ends = find_offsets(seam.seam.ends, name());
+    if (ends == nullptr || ends->tag != topic_.tag()) return false;
+    if (tag_ == topic_.tag()) fit_layout();
+    return topic_.awaits_partitions(ends->tag, ends->offsets.size());
+}
+
 std::uint64_t TopicFeed::end_at(const Routes::StoredSeam& seam, std::uint32_t partition) const {
     std::uint64_t end = offset_in(seam.seam.ends, partition).value_or(0);
     const Partition& log = partitions_[partition];

@@ -44,6 +44,8 @@ class TopicFeed {
     std::uint32_t partitions() const { return static_cast<std::uint32_t>(partitions_.size()); }
     // Whether a stored cursor names partitions, or a restore, that this node has not heard of yet. A task may wait().
     bool awaits_partitions(std::uint64_t tag, std::size_t count) { return topic_.awaits_partitions(tag, count); }
+    // Whether the seam names partitions that this node has yet to hear of. Waiting tasks are woken when it has.
+    bool lacks_partitions_of(const Routes::StoredSeam& seam);
     // Rises when the topic is recreated, or a log loses records that were read.
     std::uint32_t generation() const { return generation_; }
 
