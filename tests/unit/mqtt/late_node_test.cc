@@ -144,6 +144,23 @@ TEST_CASE("subscribers keep their order at a node that hears of new partitions a
     }
 }
 
+TEST_CASE("subscribers keep their order at a node that hears of a recreated topic after its seam", "[late_node]") {
+    MqttWorld world(3, 3);
+    REQUIRE(world.ask(AddMqttRuleRequest{"t/#", "moved"}).error() == nullptr);
+    ScriptedClient subscriber(world, lasting_connect("s"), 2), publisher(world, lasting_connect("p"), 0);
+    subscriber.subscribe({"#", kQos1});
+    publisher.publish("t/a", "1");
+    REQUIRE(subscriber.take(1).size() == 1);
+    delay_responses<DescribeTopicRequest>(world, 2, "moved", 12'000);
+    REQUIRE(world.ask(DeleteTopicRequest{"moved"}).error() == nullptr);
+    publisher.publish("t/a", "2");
+    world.pass(2'000);
+    REQUIRE(world.ask(RemoveMqttRuleRequest{"t/#"}).error() == nullptr);
+    publisher.publish("t/a", "3");
+    REQUIRE(world.read_all("mqtt").size() == 1);
+    CHECK(subscriber.take(2) == Texts{"2", "3"});
+}
+
 TEST_CASE("QoS 0 behind an open transaction belongs to the backlog", "[late_node]") {
     MqttWorld world(4, 1);
     ScriptedClient publisher(world, lasting_connect("p"));

@@ -149,14 +149,14 @@ void MappedTopic::on_missing() {
 }
 
 void MappedTopic::on_named(std::uint64_t tag) {
-    if (tag == 0 || tag == tag_ || !named_tags_.insert(tag).second || (exists() && !was_empty_)) return;
+    if (tag == 0 || tag == tag_ || !named_tags_.insert(tag).second) return;
     if (!exists()) seen_id_tag_.reset();
     ask_voters();
 }
 
 bool MappedTopic::awaits_partitions(std::uint64_t tag, std::size_t count) {
     on_named(tag);
-    if (tag != tag_) return was_empty_ && awaits_voters_;  // a restore may have taken the topic
+    if (tag != tag_) return is_known() && awaits_voters_;  // the topic may have been restored or created again
     if (count <= partitions_) return false;
     if (count > awaited_partitions_) {
         awaited_partitions_ = count;

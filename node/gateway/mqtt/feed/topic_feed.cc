@@ -64,8 +64,9 @@ std::optional<std::uint64_t> TopicFeed::offset_in(const std::vector<TopicOffsets
 
 bool TopicFeed::lacks_partitions_of(const Routes::StoredSeam& seam) {
     const TopicOffsets* ends = find_offsets(seam.seam.ends, name());
-    if (ends == nullptr || ends->tag != topic_.tag()) return false;
-    if (tag_ == topic_.tag()) fit_layout();
+    if (ends == nullptr) return false;
+    if (!partitions_.empty() && tag_ != topic_.tag()) return true;  // poll() drops them, since a reader may be amid one
+    fit_layout();
     return topic_.awaits_partitions(ends->tag, ends->offsets.size());
 }
 
