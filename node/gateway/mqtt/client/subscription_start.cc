@@ -14,7 +14,8 @@ SubscriptionStart::Outcome SubscriptionStart::advance(const std::vector<std::str
     const Outcome open = services.context.now_ms() >= deadline_ms_ + (has_matches_ ? kSessionOutageMs : 0)
                              ? Outcome::late
                              : Outcome::pending;
-    const bool knows_seams = has_read_seams(sync_);
+    // A reader begins a later topic at that topic's seam, which must not be older than the subscription.
+    const bool knows_seams = services.feeds.has_read_seams(sync_);
     const Outcome found = knows_seams || services.context.now_ms() >= deadline_ms_ ? Outcome::found : Outcome::pending;
     if (!retaining.empty()) services.retained.need();
     std::vector<TopicFeed*> feeds;
@@ -31,15 +32,7 @@ SubscriptionStart::Outcome SubscriptionStart::advance(const std::vector<std::str
     if (!has_matches_) cut_.reset();
     // The records behind an unread seam would follow a retained message that is newer than they are. Such a
     // seam may be stored until the cut has its ends.
-    return !cut_ || (cut_->has_ends(core_.task) && has_read_seams(cut_sync_)) ? found : open;
-}
-
-// A reader begins a topic that it hears of later at that topic's seam, which must not be older than the subscription.
-bool SubscriptionStart::has_read_seams(std::optional<LogTail::SyncTicket>& sync) {
-    LogTail& sessions = core_.services.table.tail();
-    if (core_.services.mesh.is_only_member() || !sessions.is_loaded()) return true;
-    if (!sync) sync = sessions.request_sync();
-    return sessions.is_synced(*sync);
+    return !cut_ || (cut_->has_ends(core_.task) && services.feeds.has_read_seams(cut_sync_)) ? found : open;
 }
 
 bool SubscriptionStart::has_ends(const std::vector<TopicFeed*>& feeds) {

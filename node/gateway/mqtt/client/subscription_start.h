@@ -30,7 +30,6 @@ class SubscriptionStart {
     const std::shared_ptr<RetainedCut>& cut() const { return cut_; }
 
   private:
-    bool has_read_seams(std::optional<LogTail::SyncTicket>& sync);
     bool has_ends(const std::vector<TopicFeed*>& feeds);
     bool may_have_retained(std::string_view filter) const;
 

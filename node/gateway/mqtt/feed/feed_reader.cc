@@ -86,11 +86,7 @@ bool FeedReader::fit_routes() {
             task_.wait();
             return false;
         }
-        for (const auto& [feed, ends] : fitting.ends->ends()) {
-            const bool has_start = feed->need() && start_in(*feed, 0, first_seam_for(*feed));
-            if (has_start || (ends->is_complete() && ends->tag == feed->tag())) attach(*feed, *ends);
-        }
-        fitting.ends.reset();
+        attach_found(fitting, *fitting.ends) ? fitting.ends.reset() : task_.wait();
         fitting.has_failed = true;
     }
     std::erase_if(fitting.missing, [this](const TopicFeed* feed) { return find(feed->name()) != nullptr; });
@@ -103,10 +99,26 @@ bool FeedReader::fit_routes() {
         return true;
     }
     if (!fitting.ends) {
+        fitting.sync.reset();
         fitting.ends.emplace(fitting.missing, task_.number());
         if (!fitting.starts.empty()) fitting.open_ends.emplace(fitting.missing, task_.number(), Isolation::uncommitted);
     }
     return fitting.has_failed;
+}
+
+// A topic without a start begins at its ends, unless an unread seam leads there. Returns false until that is known.
+bool FeedReader::attach_found(Fitting& fitting, const EndsQuery& query) {
+    bool is_known = true;
+    for (const auto& [feed, ends] : query.ends()) {
+        const bool has_start = feed->need() && start_in(*feed, 0, first_seam_for(*feed));
+        if (!has_start && (!ends->is_complete() || ends->tag != feed->tag())) continue;
+        if (has_start || fitting.skips_seams || feeds_.has_read_seams(fitting.sync)) {
+            attach(*feed, *ends);
+        } else {
+            is_known = false;
+        }
+    }
+    return is_known;
 }
 
 // Cursors in partitions that the node does not know would get lost.

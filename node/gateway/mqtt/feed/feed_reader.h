@@ -126,13 +126,15 @@ class FeedReader {
         std::vector<Offsets> starts{};
         std::vector<TopicFeed*> missing{};
         std::optional<EndsQuery> ends{};
-        std::optional<EndsQuery> open_ends{};  // the backlog includes the records behind an open transaction
+        std::optional<EndsQuery> open_ends{};       // the backlog includes the records behind an open transaction
+        std::optional<LogTail::SyncTicket> sync{};  // of the seams, after `ends`
         bool has_failed = false;
         bool skips_seams = false;  // it was not reading by the routes that led up to them
     };
 
     std::vector<TopicFeed*> needed_feeds(std::size_t at_most) const;
     static bool awaits_partitions(const Fitting& fitting);
+    bool attach_found(Fitting& fitting, const EndsQuery& query);
     void detach_all_but(const std::vector<TopicFeed*>& needed);
     std::optional<std::uint64_t> start_in(const TopicFeed& feed, std::uint32_t partition, const Offsets* seam) const;
     const Offsets* first_seam_for(TopicFeed& feed) const;

@@ -36,6 +36,12 @@ void MqttFeeds::add_feeds_of(std::string_view filter, std::vector<TopicFeed*>& l
     }
 }
 
+bool MqttFeeds::has_read_seams(std::optional<LogTail::SyncTicket>& sync) {
+    if (mesh_.is_only_member() || !sessions_.is_loaded()) return true;
+    if (!sync) sync = sessions_.request_sync();
+    return sessions_.is_synced(*sync);
+}
+
 bool MqttFeeds::seems_missing(std::string_view topic) {
     const MappedTopic* mapped = mesh_.find(topic);
     const auto names_it = [&](const Routes::Rules& rules) {

@@ -27,6 +27,9 @@ class MqttFeeds {
     bool knows_seams() const { return sessions_.is_loaded() || mesh_.sessions_topic().seen_id_tag() == 0U; }
     // Whether that has held since the routes had this version.
     bool knew_seams_at(std::uint64_t version) const { return seams_known_from_ <= version; }
+    // Whether the routes have the seams that were stored before the first call with this ticket. Waiting tasks are
+    // woken when they have.
+    bool has_read_seams(std::optional<LogTail::SyncTicket>& sync);
     // nullptr if no rule has named the topic.
     TopicFeed* find(std::string_view topic);
     // Adds those that may hold a message for the filter, unless the list has them.
