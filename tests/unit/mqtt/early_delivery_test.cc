@@ -55,6 +55,25 @@ TEST_CASE_METHOD(EarlyWorld, "an early message overtakes none that must be store
     CHECK(early() == before + 1);
 }
 
+TEST_CASE_METHOD(EarlyWorld, "an early message overtakes none from before a seam", "[early]") {
+    REQUIRE(world.ask(AddMqttRuleRequest{"+/x", "moved"}).error() == nullptr);
+    world.pass(2'000);
+    world.around.response_delay_us = [](std::size_t, const RequestBody& body) -> std::uint64_t {
+        const auto* fetch = std::get_if<FetchRequest>(&body);
+        return fetch != nullptr && fetch->topic == "mqtt" && fetch->max_wait_ms > 0 ? 3'000'000 : 0;
+    };
+    publisher.publish("a/x", "in the new topic");
+    publisher.publish("a/b", "ends the fetch that is under way");
+    REQUIRE(subscriber.take(2).size() == 2);
+    publisher.publish("a/b", "1");
+    REQUIRE(world.ask(AddMqttRuleRequest{"a/b", "moved"}).error() == nullptr);
+    world.pass(500);
+    publisher.publish("other/x", "the connection's first behind the seam");
+    REQUIRE(subscriber.messages.size() == 3);
+    send("2");
+    CHECK(subscriber.take(2) == Texts{"1", "2"});
+}
+
 TEST_CASE_METHOD(EarlyWorld, "the first message of a connection is not early, since a will may precede it", "[early]") {
     ScriptedClient other(world, clean_connect("o"));
     other.socket->send(mq::Publish{"a/b", as_bytes("online")});

@@ -29,9 +29,14 @@ bool EarlyLanes::has_taken(std::uint64_t number) const {
 
 void EarlyLanes::on_requeued(std::uint64_t number) {
     if (has_taken(number)) requeued_.insert(number);
+    renew();
 }
 
-void EarlyLanes::on_subscribed() {
+void EarlyLanes::follow_routes(std::uint64_t version) {
+    if (std::exchange(routes_version_, version) != version) renew();
+}
+
+void EarlyLanes::renew() {
     for (auto& [key, lane] : lanes_) lane.is_new = true;
 }
 

@@ -26,8 +26,10 @@ class EarlyLanes {
     bool has_taken(std::uint64_t number) const;
     // The record with that number will come from another lane's log.
     void on_requeued(std::uint64_t number);
-    // Publishes that match a new filter may be under way.
-    void on_subscribed();
+    // Call it before take(). After a seam, earlier messages of a lane's MQTT topics may lie unread in other lanes.
+    void follow_routes(std::uint64_t version);
+    // The next message of each lane comes from the log, since some that the lane has not counted may precede it.
+    void renew();
 
   private:
     // Each is a record's number, or 0.
@@ -35,13 +37,14 @@ class EarlyLanes {
         std::uint64_t read = 0;     // nothing up to here can come from the log for the first time
         std::uint64_t taken = 0;    // the last
         std::uint64_t awaited = 0;  // the last that was not taken
-        bool is_new = true;         // no publish has come since the filters changed
+        bool is_new = true;         // no publish has come since renew()
 
         bool has_taken(std::uint64_t number) const { return read < number && number <= taken; }
     };
 
     std::map<Key, Lane> lanes_;
     std::set<std::uint64_t> requeued_;  // that were taken
+    std::uint64_t routes_version_ = 0;
 };
 
 }  // namespace sedge::gateway::mqtt

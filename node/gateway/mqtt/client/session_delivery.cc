@@ -109,17 +109,18 @@ void SessionDelivery::offer_queued(const MqttMessage& message, std::string_view 
                              may_deliver() && window_.has_capacity(QoS::at_most_once) &&
                              core_.rights->allows(Operation::read, topic, message.record.key);
     if (!early_) early_ = std::make_unique<EarlyLanes>();
+    early_->follow_routes(core_.services.mesh.routes().version());
     if (!early_->take({topic, partition}, message.number, is_possible)) return;
     window_.send(message, *terms, {});
     ++core_.context().counters.early_deliveries;
 }
 
 void SessionDelivery::on_requeued(const MqttMessage& message) {
-    if (early_ && message.may_be_early()) early_->on_requeued(message.number);
+    if (early_) message.may_be_early() ? early_->on_requeued(message.number) : early_->renew();
 }
 
 void SessionDelivery::on_subscribed() {
-    if (early_) early_->on_subscribed();
+    if (early_) early_->renew();
 }
 
 // A member is checked for the topics of the present rules. It skips what it may not read of former ones, and
