@@ -154,6 +154,21 @@ def test_a_hub_follows_the_order_of_a_site_whose_clock_was_ahead(new_node):
         wait_until(lambda value=value: listed(Sedge(hub)) == {"a": value}, "the hub retains it")
 
 
+def test_a_site_in_1970_changes_the_retained_setting_that_it_has_from_its_hub(new_node):
+    nodes = [with_mqtt(new_node(name)).start() for name in ("site", "hub")]
+    site, hub = map(Sedge, nodes)
+    for each in (site, hub):
+        each.run("topic", "create", "mqtt", "--config", "cleanup=compact")
+    create_link(nodes[0], "both", nodes[1], "--push", "mqtt", "--pull", "mqtt")
+    for from_hub, from_site in (("1", "2"), ("3", "4")):
+        mosquitto("pub", nodes[1], "-q", "1", "-r", "-t", "a", "-m", from_hub)
+        wait_until(lambda value=from_hub: listed(site) == listed(hub) == {"a": value}, "both retain the hub's")
+        record = json.dumps({"key": "a", "value": from_site, "timestamp_ms": 60_000}).encode()
+        site.run("produce", "mqtt", "--input", "json", "-H", "mqtt.retain=1", stdin=record)
+        wait_until(lambda value=from_site: listed(site) == listed(hub) == {"a": value}, "both retain the site's")
+    assert b"mqtt_gap" not in site.run("--json", "cluster", "health", ok=False).stdout
+
+
 def test_health_tells_of_a_record_that_cannot_be_retained(new_node):
     sedge = Sedge(with_mqtt(new_node()).start())
     retain(sedge, "a", "old")

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "node/gateway/mqtt/base/engine_limits.h"
+#include "schema/keys/write_rank.h"
 #include "schema/mqtt/discouraged_characters.h"
 #include "schema/mqtt/mqtt_limits.h"
 #include "schema/mqtt/topic_names.h"
@@ -112,6 +113,8 @@ MqttMessage::MqttMessage(RecordView stored)
             expiry_s = header_number(value);
         }
     }
+    if (const std::optional<WriteRank> rank = retain ? stated_rank(record) : std::nullopt)
+        version = std::max(version, std::min(rank->version, kMaxMessageVersion));
 }
 
 std::uint64_t MqttMessage::age_ms_at(std::uint64_t wall_ms) const {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "node/gateway/mqtt/base/engine_limits.h"
+#include "schema/keys/write_rank.h"
 #include "schema/mqtt/topic_names.h"
 #include "schema/mqtt/topic_tags.h"
 #include "schema/util/printable.h"
@@ -92,8 +93,9 @@ std::string RetainedStore::version_for(const RecordView& record) const {
     const MqttMessage last = slot->second.latest().message();
     if (last.version < record.timestamp_ms) return {};
     const std::uint64_t own = MqttMessage(record).version;
-    // This mesh's own publishes arrive in their order, so an equal version will do.
-    if (own > last.version || (own == last.version && last.is_from_mqtt && !last.is_copied)) return {};
+    // This mesh's own publishes arrive in their order, and a repeat has the same version in all meshes.
+    const bool may_be_equal = (last.is_from_mqtt && !last.is_copied) || stated_rank(record);
+    if (own > last.version || (own == last.version && may_be_equal)) return {};
     return std::to_string(last.version + 1);
 }
 
@@ -229,8 +231,9 @@ void RetainedStore::on_record(const MappedTopic& topic, std::uint32_t partition,
         value.set_record(kept);
     }
     if (!was_latest && !is_latest()) return;
-    // Links copy the record, which lacks the version that it has gained here.
-    if (!version.empty() && !record.is_copy && known->second.latest().message().is_copied)
+    // Links copy the record, which lacks the version that it has gained here. Only a compacted topic repeats it with
+    // one.
+    if (!version.empty() && !record.is_copy && !topic.is_compacted() && known->second.latest().message().is_copied)
         context_.report_gap(
             "a program's record for '" + std::string(excerpt(name_of(kept))) +
             "' is dated before the retained message from a link, so it replaces that only in this mesh");
