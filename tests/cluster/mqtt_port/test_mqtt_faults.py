@@ -126,3 +126,18 @@ def test_devices_go_on_at_another_node_when_theirs_or_the_leader_dies(mesh):
     traffic.send_through(kill_the_leader)
     traffic.check(survivor)
     assert mosquitto("sub", survivor, "-t", "state", "-C", "1") == "retained\n"
+
+
+def test_the_wills_of_a_killed_node_go_out_when_it_comes_back_without_its_mqtt_port(new_node):
+    mesh = Mesh(new_node, 3)
+    other, _, killed = mesh.nodes
+    without_mqtt = list(killed.options)
+    with_mqtt(other), with_mqtt(killed)
+    mesh.start()
+    panel, device = Device().connect(other).subscribe("status"), Device("device")
+    device.paho.will_set("status", "offline", qos=1)
+    device.connect(killed)
+    killed.kill()
+    killed.options = without_mqtt
+    killed.start()
+    assert panel.payloads(1) == [b"offline"]
