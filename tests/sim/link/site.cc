@@ -45,7 +45,8 @@ Site::Site(Timeline& time, std::string name, std::size_t nodes, Hooks hooks)
       name_(std::move(name)),
       hooks_(std::move(hooks)),
       isolated_until_us_(nodes),
-      stalled_until_us_(nodes) {
+      stalled_until_us_(nodes),
+      uninformed_until_us_(nodes) {
     options_.seed = time_.random.next();
     settings_.nodes = nodes;
     settings_.mesh_id = std::string(32, name_.front());
@@ -87,11 +88,13 @@ void Site::send_to_peer(std::size_t from, std::size_t to, Frames frames) {
     if (is_cut(from, to) || loses_message()) return;
     if (tamper_) tamper_(frames.front());
     std::uint64_t delay_us = time_.random.between(50, 600);
-    if (time_.clock.now_us() < stalled_until_us_[from]) {
+    const auto is_of = [&](node::PeerKind kind) {
         const auto envelope = node::decode_peer_envelope(frames.front());
-        if (envelope && envelope->kind == node::PeerKind::forward_request)
-            delay_us = stalled_until_us_[from] - time_.clock.now_us();
-    }
+        return envelope && envelope->kind == kind;
+    };
+    if (time_.clock.now_us() < uninformed_until_us_[to] && is_of(node::PeerKind::register_news)) return;
+    if (time_.clock.now_us() < stalled_until_us_[from] && is_of(node::PeerKind::forward_request))
+        delay_us = stalled_until_us_[from] - time_.clock.now_us();
     time_.later(delay_us, [this, to, sent = std::move(frames)]() mutable {
         if (node(to).running()) node(to).on_peer(std::move(sent));
     });
@@ -189,6 +192,12 @@ void Site::stall_forwarding(std::size_t index, std::uint64_t duration_us) {
     stalled_until_us_[index] = std::max(stalled_until_us_[index], time_.clock.now_us() + duration_us);
 }
 
+void Site::withhold_updates(std::size_t index, std::uint64_t duration_us) {
+    time_.note(name_ + "/" + node(index).name() + " gets no register updates for " +
+               std::to_string(duration_us / 1000) + " ms");
+    uninformed_until_us_[index] = std::max(uninformed_until_us_[index], time_.clock.now_us() + duration_us);
+}
+
 void Site::wipe() {
     ++settings_.mesh_id.back();
     for (std::size_t i = 0; i < nodes_.size(); ++i) nodes_[i] = make_node(i);
@@ -196,6 +205,7 @@ void Site::wipe() {
 
 void Site::heal() {
     std::ranges::fill(isolated_until_us_, 0);
+    std::ranges::fill(uninformed_until_us_, 0);
     lossy_until_us_ = 0;
     stream_->end_faults();
     for (std::size_t i = 0; i < nodes_.size(); ++i) {

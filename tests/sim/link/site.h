@@ -89,6 +89,8 @@ class Site {
     void lose_messages(std::uint64_t per_mille, std::uint64_t duration_us);
     // The node's connections for forwarded requests stall, and then deliver all that they have carried.
     void stall_forwarding(std::size_t index, std::uint64_t duration_us);
+    // The node gets no register updates, so it knows the topics and the rules as they were.
+    void withhold_updates(std::size_t index, std::uint64_t duration_us);
     void heal();
     // The nodes get empty disks, and found another mesh when they start. Requires that none runs.
     void wipe();
@@ -117,7 +119,7 @@ class Site {
     std::map<std::size_t, std::uint32_t> feature_levels_;
     std::map<std::size_t, node::AgeClock> age_clocks_;
     std::uint64_t connections_ = 0;
-    std::vector<std::uint64_t> isolated_until_us_, stalled_until_us_;
+    std::vector<std::uint64_t> isolated_until_us_, stalled_until_us_, uninformed_until_us_;
     std::function<void(Buffer&)> tamper_;
     std::uint64_t loss_per_mille_ = 0, lossy_until_us_ = 0;
 };

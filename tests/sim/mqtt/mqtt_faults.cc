@@ -14,6 +14,7 @@ void MqttFaults::run(std::uint64_t duration_ms) {
     const VirtualClock& clock = world_.time.clock;
     long_fault_ends_ms_ = 0;
     inject(clock.now_ms() + duration_ms);
+    if (kinds_.has_late_nodes) move_unnoticed(clock.now_ms() + duration_ms);
     world_.pass(duration_ms);
     if (long_fault_ends_ms_ <= clock.now_ms() + kAroundEndMs) return;
     world_.pass(long_fault_ends_ms_ - clock.now_ms() - kAroundEndMs);
@@ -65,14 +66,15 @@ void MqttFaults::inject_at(std::size_t node) {
         case 8: site.node(node).is_slow = random_.one_in(2); return;
         case 9: return compact();
         case 10: return site.stall_forwarding(node, draw_duration_us());
-        default: std::next(devices_.begin(), static_cast<std::ptrdiff_t>(random_.below(devices_.size())))->disturb();
+        default: disturb_device();
     }
 }
 
 // The node's batches stay on their way, or it reads late, while the others decide what outdates them.
 void MqttFaults::overtake_writes(std::size_t node) {
     const std::uint64_t duration_us = random_.between(1'000'000, 4'000'000);
-    random_.one_in(3) ? delay_sessions(node, duration_us) : world_.site.stall_forwarding(node, duration_us);
+    random_.one_in(3) ? delay_reads(node, mq::kSessionsTopic, duration_us)
+                      : world_.site.stall_forwarding(node, duration_us);
     world_.time.later(random_.between(50'000, 300'000), [this, node] {
         if (is_over_) return;
         if (kinds_.moves_messages) return move_messages((node + 1) % world_.site.size());
@@ -82,16 +84,40 @@ void MqttFaults::overtake_writes(std::size_t node) {
     });
 }
 
-void MqttFaults::delay_sessions(std::size_t node, std::uint64_t duration_us) {
+// A node knows a move from three sources: the registers, the sessions' log, and the records. Any of them may be last.
+void MqttFaults::move_unnoticed(std::uint64_t until_ms) {
+    static constexpr std::array<std::string_view, 6> kTopics{
+        mq::kSessionsTopic, mq::kSessionsTopic, mq::kRetainedTopic, "mqtt", "moved", "exact"};
+    if (is_over_ || world_.time.clock.now_ms() >= until_ms) return;
+    world_.time.later(random_.between(700'000, 3'000'000), [this, until_ms] { move_unnoticed(until_ms); });
+    const std::size_t node = random_.index(world_.site.size());
+    const std::uint64_t sources = random_.between(1, 3);
+    if (sources != 1) world_.site.withhold_updates(node, random_.magnitude(300'000, 4'000'000));
+    if (sources != 2)
+        delay_reads(node, kTopics.at(random_.index(kTopics.size())), random_.magnitude(300'000, 4'000'000));
+    for (std::uint64_t moves = random_.between(1, 3); moves > 0; --moves) {
+        world_.time.later(random_.below(600'000), [this, node] {
+            if (!is_over_) move_messages((node + 1) % world_.site.size());
+        });
+    }
+    world_.time.later(random_.below(600'000), [this] { disturb_device(); });
+    world_.time.mark("late nodes");
+}
+
+void MqttFaults::delay_reads(std::size_t node, std::string_view topic, std::uint64_t duration_us) {
     const VirtualClock& clock = world_.time.clock;
-    world_.time.note("n" + std::to_string(node + 1) + " reads no sessions for " + std::to_string(duration_us / 1000) +
-                     " ms");
-    world_.around.response_delay_us = [node, &clock, until_us = clock.now_us() + duration_us](std::size_t asking,
-                                                                                              const RequestBody& body) {
+    world_.time.note("n" + std::to_string(node + 1) + " reads nothing of " + std::string(topic) + " for " +
+                     std::to_string(duration_us / 1000) + " ms");
+    const std::uint64_t until_us = clock.now_us() + duration_us;
+    world_.around.response_delay_us = [node, topic, &clock, until_us](std::size_t asking, const RequestBody& body) {
         const auto* fetch = std::get_if<FetchRequest>(&body);
-        const bool is_late = asking == node && fetch != nullptr && fetch->topic == mq::kSessionsTopic;
+        const bool is_late = asking == node && fetch != nullptr && fetch->topic == topic;
         return is_late ? until_us - std::min(until_us, clock.now_us()) : 0;
     };
+}
+
+void MqttFaults::disturb_device() {
+    std::next(devices_.begin(), static_cast<std::ptrdiff_t>(random_.below(devices_.size())))->disturb();
 }
 
 // Some nodes stay away for so long that the others finish their sessions.

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <list>
+#include <string_view>
 
 #include "tests/sim/mqtt/model_device.h"
 
@@ -16,6 +17,7 @@ class MqttFaults {
         bool deletes_topic = false;   // the topic "spare", to which no device writes
         bool lasts_long = false;      // some faults outlast every wait of the engine
         bool steps_clocks = false;
+        bool has_late_nodes = false;  // messages move often, and each time some node learns late of one part of that
     };
 
     MqttFaults(MqttWorld& world, std::list<ModelDevice>& devices, Kinds kinds)
@@ -35,7 +37,9 @@ class MqttFaults {
     void inject_at(std::size_t node);
     std::uint64_t draw_duration_us();
     void overtake_writes(std::size_t node);
-    void delay_sessions(std::size_t node, std::uint64_t duration_us);
+    void move_unnoticed(std::uint64_t until_ms);
+    void delay_reads(std::size_t node, std::string_view topic, std::uint64_t duration_us);
+    void disturb_device();
     void crash(std::size_t node);
     void step_clocks(std::size_t node);
     void compact();

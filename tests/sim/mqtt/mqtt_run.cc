@@ -36,12 +36,16 @@ mq::MqttOptions options_of_seed(std::uint64_t seed) {
     return options;
 }
 
+std::size_t nodes_of_seed(std::uint64_t seed) { return seed % 7 == 0 ? 1 : 3; }
+
 // The periods are primes, so that the seeds combine the traits in every way.
 MqttFaults::Kinds faults_of_seed(std::uint64_t seed) {
-    return {.moves_messages = seed % 5 < 2,
+    const bool has_late_nodes = seed % 101 > 80 && nodes_of_seed(seed) > 1;
+    return {.moves_messages = seed % 5 < 2 || has_late_nodes,
             .deletes_topic = has_spare_topic(seed),
             .lasts_long = seed % 19 < 4,
-            .steps_clocks = seed % 29 < 6};
+            .steps_clocks = seed % 29 < 6,
+            .has_late_nodes = has_late_nodes};
 }
 std::uint64_t speed_of_seed(std::uint64_t seed) { return seed % 23 < 3 && !faults_of_seed(seed).lasts_long ? 100 : 1; }
 std::uint64_t restores_of_seed(std::uint64_t seed) { return seed % 11 == 0 ? 2 : seed % 11 < 3 ? 1 : 0; }
@@ -50,7 +54,7 @@ class MqttRun {
   public:
     MqttRun(std::uint64_t seed, MqttBug bug, bool is_verbose)
         : seed_(seed),
-          world_(seed, seed % 7 == 0 ? 1 : 3, options_of_seed(seed), bug, is_verbose),
+          world_(seed, nodes_of_seed(seed), options_of_seed(seed), bug, is_verbose),
           random_(world_.time.random.fork()),
           faults_(world_, devices_, faults_of_seed(seed)) {}
 
@@ -89,7 +93,8 @@ void MqttRun::run() {
     }
     while (world_.around.options.delivers_early && watchers_.size() < 3)
         watchers_.emplace_back(world_, streams_, watchers_.size() + 1);
-    if (seed_ % 31 < 16) newcomers_.emplace_back(world_, streams_);
+    const std::size_t newcomers = faults_of_seed(seed_).has_late_nodes ? 3 : seed_ % 31 < 16 ? 1 : 0;
+    while (newcomers_.size() < newcomers) newcomers_.emplace_back(world_, streams_);
     if (seed_ % 37 < 18 && !faults_of_seed(seed_).moves_messages)
         programs_.emplace_back(world_, std::string(mq::topic_for(world_.around.options.rules, "w/shared")));
     if (has_spare_topic(seed_))
@@ -217,7 +222,8 @@ MeshResult run_mqtt(std::uint64_t seed, MqttBug bug, bool is_verbose) {
 }
 
 std::span<const std::string_view> mqtt_marks() {
-    static constexpr std::array<std::string_view, 24> kAll{"old disks",
+    static constexpr std::array<std::string_view, 25> kAll{"old disks",
+                                                           "late nodes",
                                                            "topics that linger",
                                                            "topics recovered",
                                                            "retained records of programs",
