@@ -100,6 +100,7 @@ class ScriptedClient {
     std::optional<mq::Reason> closed_for;
     bool session_present = false;
     bool acknowledges = true;
+    std::size_t pongs = 0;
     std::vector<GotMessage> messages;
     std::map<mq::PacketId, mq::Reason> responses;
 
@@ -111,6 +112,7 @@ class ScriptedClient {
     void on(const mq::Disconnect& packet) { closed_for = packet.reason; }
     void on(const mq::Suback& packet) { responses[packet.id] = packet.reasons.front(); }
     void on(const mq::Unsuback& packet) { responses[packet.id] = packet.reasons.at(0); }
+    void on(const mq::Pingresp& /*packet*/) { ++pongs; }
     void on(const mq::Pubrel& packet) { socket->send(mq::Pubcomp{packet.id}); }
     template <std::uint8_t kType>
     void on(const mq::Acknowledgement<kType>& packet) {

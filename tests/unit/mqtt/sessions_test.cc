@@ -96,6 +96,26 @@ TEST_CASE("a topic without a leader holds up only its own publishers", "[session
     CHECK(world.read_all("mqtt").size() == 101);
 }
 
+TEST_CASE("pings pass a packet that waits for an outage to end", "[sessions]") {
+    MqttWorld world(9, 3);
+    ScriptedClient device(world, lasting_connect("d"));
+    device.publish("t/a", "1", kQos2);
+    world.site.isolate(0, 12'000'000);
+    device.socket->send(mq::Publish{"t/a", as_bytes("2"), kQos2, false, false, 7});
+    if (GENERATE(false, true)) device.socket->send(mq::Subscribe{8, {{"other", kQos1}}});
+    for (std::size_t pings = 1; pings <= 3; ++pings) {
+        device.socket->send(mq::Publish{"t/a", as_bytes(std::to_string(2 + pings))});
+        device.socket->send(mq::Pingreq{});
+        CHECK(world.until([&] { return device.pongs == pings; }, 1'000));
+        world.pass(2'000);
+    }
+    device.publish("t/a", "6");
+    Texts logged;
+    for (const LoggedRecord& each : world.read_all("mqtt")) logged.push_back(each.value);
+    CHECK(logged == Texts{"1", "2", "3", "4", "5", "6"});
+    CHECK(device.pongs == 3);
+}
+
 TEST_CASE("the publishes of a client that does not wait for CONNACK are stored", "[sessions]") {
     MqttWorld world(5, 1);
     {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "node/gateway/mqtt/base/engine_limits.h"
+#include "node/gateway/mqtt/client/will_admission.h"
 #include "schema/mqtt/topic_names.h"
 
 namespace sedge::gateway::mqtt {
@@ -16,17 +17,6 @@ Subscribe with_bridge_options(Subscribe subscribe) {
         entry.retain_as_published = true;
     }
     return subscribe;
-}
-
-// The node's total includes the will already. Closes the connection if it returns false.
-bool admit_will(SessionCore& core, std::uint32_t bytes, std::uint64_t user) {
-    EngineContext& context = core.context();
-    const Demand demand{"mqtt_wills", kMaxTotalWillBytes, context.memory.will_bytes - bytes, bytes};
-    const auto held = [&] { return context.memory.will_bytes_by_user.of(user); };
-    if (bytes <= kSmallWillBytes || context.counters.users.admits(demand, user, held)) return true;
-    ++context.counters.rejected_wills;
-    core.wire.fail(Reason::quota_exceeded, MqttProblem::limit, "the node holds too many large wills");
-    return false;
 }
 
 }  // namespace
@@ -139,13 +129,14 @@ void ClientSession::on_tick() {
     }
     if (!wire.is_open() || phase_ == Phase::claiming) return wake();
     intake_.on_tick();
+    if (phase_ == Phase::online) wire.pass_pings(*this);
     if (phase_ == Phase::online && delivery_) delivery_->on_tick();
 }
 
 std::uint64_t ClientSession::next_tick_ms() const {
     const ClientWire& wire = core_.wire;
-    if (phase_ != Phase::online || is_contended_ || !wire.has_socket() || intake_.may_have_full_window() ||
-        (delivery_ && delivery_->owes_checkpoint()))
+    if (phase_ != Phase::online || is_contended_ || !wire.has_socket() || wire.has_backlog() ||
+        intake_.may_have_full_window() || (delivery_ && delivery_->owes_checkpoint()))
         return 0;
     const std::uint64_t limit_ms = std::uint64_t{core_.terms.keep_alive_s} * 1500;
     return limit_ms == 0 ? kNeverMs : core_.context().now_ms() + limit_ms - std::min(limit_ms, wire.silent_ms());
@@ -334,31 +325,12 @@ void ClientSession::step() {
     }
 }
 
-// Refuses a client whose will is not permitted. Returns false if that is not known yet.
-bool ClientSession::check_will() {
-    const std::optional<RecordView> will =
-        opening_->request ? unpack_record(opening_->request->terms.will) : std::nullopt;
-    if (!will || !core_.wire.is_open()) return true;
-    if (!core_.rights->is_known) return core_.not_yet();
-    const std::string_view name = MqttMessage(*will).topic;
-    if (!is_open_to_publishers(core_.services.mesh.routes().rules(), name)) {
-        core_.wire.fail(Reason::not_authorized, MqttProblem::not_authorized,
-                        "the will's topic begins with '$', and no rule names it");
-        return true;
-    }
-    const std::string& topic = core_.services.mesh.topic_of(name).name();
-    if (core_.rights->allows(Operation::write, topic, will->key)) return true;
-    core_.wire.fail(Reason::not_authorized, MqttProblem::not_authorized,
-                    "the user may not write the will " + core_.forbidden_write(topic, name));
-    return true;
-}
-
 // Nobody else knows an assigned id, so a session that leaves nothing behind need not be stored at all.
 void ClientSession::claim() {
     const std::optional<ConnectRequest>& request = opening_->request;
     SessionWriter& writer = core_.services.writer;
     if (!core_.services.placement.has_rules() && (!request || core_.wire.is_open())) return wait();
-    if (!core_.lease && !check_will()) return;
+    if (!core_.lease && request && !check_will(core_, request->terms.will)) return;
     if (request && request->is_id_assigned && core_.wire.is_open() && request->terms.expiry_s == 0 &&
         request->terms.will.empty()) {
         core_.lease =

@@ -89,7 +89,6 @@ class ClientSession final : public LeaseHolder, private PacketHandler {
 
     bool must_yield() const;
     void step();
-    bool check_will();
     void claim();
     void note_ousted_nodes();
     void confirm_claim();

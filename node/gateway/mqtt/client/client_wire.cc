@@ -29,6 +29,7 @@ void ClientWire::on_bytes(ByteView bytes, PacketHandler& handler) {
     } else {
         backlog_.insert(backlog_.end(), bytes.begin(), bytes.end());
     }
+    may_hold_pings_ = true;
     account_input();
 }
 
@@ -37,6 +38,28 @@ void ClientWire::resume(PacketHandler& handler) {
     const Buffer input = std::exchange(backlog_, {});
     decode(input, handler);
     account_input();
+}
+
+// The first packet stays, since the decoder may hold its start. A malformed one fails in its turn.
+void ClientWire::pass_pings(PacketHandler& handler) {
+    if (backlog_.empty() || !may_hold_pings_ || !handler.takes_packets()) return;
+    may_hold_pings_ = false;
+    PacketDecoder ahead = decoder_;
+    Buffer kept;
+    for (ByteView rest = backlog_; !rest.empty();) {
+        const ByteView start = rest;
+        const Decoded decoded = ahead.next(rest);
+        const auto* packet = std::get_if<Packet>(&decoded);
+        if (packet == nullptr) rest = {};
+        if (packet != nullptr && !kept.empty() && std::holds_alternative<Pingreq>(*packet)) {
+            handler.on_packet(*packet);
+        } else {
+            kept.insert(kept.end(), start.begin(), start.end() - std::ssize(rest));
+        }
+    }
+    backlog_ = std::move(kept);
+    account_input();
+    flush();
 }
 
 // A packet that must wait is encoded again, because its bytes may have arrived in several reads.

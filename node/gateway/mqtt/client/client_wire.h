@@ -48,6 +48,8 @@ class ClientWire {
     // --- Input ---
     void on_bytes(ByteView bytes, PacketHandler& handler);
     void resume(PacketHandler& handler);
+    // Hands over the pings that lie behind a waiting packet. A client would take their delay for a dead line.
+    void pass_pings(PacketHandler& handler);
     void on_peer_gone();
     // Frees the input of a closed wire. It must not be called while a packet is handled.
     void drop_input();
@@ -119,6 +121,7 @@ class ClientWire {
     bool has_socket_;
     bool is_accepted_ = false;
     bool is_reading_ = true;
+    bool may_hold_pings_ = false;  // in backlog_
 };
 
 }  // namespace sedge::gateway::mqtt
