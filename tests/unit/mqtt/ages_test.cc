@@ -135,6 +135,28 @@ TEST_CASE("with a right clock the time without power counts", "[ages]") {
     CHECK_FALSE(ScriptedClient(world, lasting_connect("d", 60)).session_present);
 }
 
+TEST_CASE("a CONNECT that waits for the mesh ends the device's absence", "[ages]") {
+    MqttWorld world(1, 1);
+    const mq::Connect connect = with_will(lasting_connect("d", 8), "w/d", 8);
+    ScriptedClient device(world, connect);
+    device.subscribe({"t/#", kQos1});
+    device.acknowledges = false;
+    ScriptedClient(world, clean_connect("")).publish("t/a", "owed");
+    const std::uint64_t until_us = world.time.clock.now_us() + 20'000'000;
+    world.around.request_delay_us = [&](std::size_t, const RequestBody& body) -> std::uint64_t {
+        const bool writes =
+            std::holds_alternative<ProduceRequest>(body) || std::holds_alternative<ProduceManyRequest>(body);
+        return writes ? until_us - std::min(until_us, world.time.clock.now_us()) : 0;
+    };
+    device.socket->close();
+    const bool is_in_time = GENERATE(true, false);
+    world.pass(is_in_time ? 1'000 : 10'000);
+    ScriptedClient back(world, connect);
+    CHECK(back.session_present == is_in_time);
+    CHECK(back.take(is_in_time ? 1 : 0) == (is_in_time ? Texts{"owed"} : Texts{}));
+    CHECK(world.read_all("mqtt").size() == (is_in_time ? 1 : 2));
+}
+
 TEST_CASE("a will's delay does not end because the clock is set", "[ages]") {
     MqttWorld world(1, 1);
     world.set_clock(0, -50 * kYearMs);

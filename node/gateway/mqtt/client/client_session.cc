@@ -96,9 +96,10 @@ void ClientSession::evict(std::string_view cause) {
 }
 
 // The newer of two connections wins. One without a socket first handles the packets that are left, such as DISCONNECT.
-bool ClientSession::on_contender(TaskNumber contender) {
+bool ClientSession::on_contender(TaskNumber contender, std::uint64_t arrived_ms) {
     if (core_.wire.is_open() && contender < number()) return false;
-    if (std::exchange(is_contended_, true)) return true;
+    if (is_contended()) return true;
+    contended_ms_ = arrived_ms;
     deadline_ms_ = core_.context().now_ms() + kOldWillPatienceMs;
     if (!core_.wire.has_socket()) return true;
     ++core_.context().counters.takeovers;
@@ -107,7 +108,7 @@ bool ClientSession::on_contender(TaskNumber contender) {
 }
 
 // The contender then gets the session with its will, and the client repeats its unacknowledged publishes.
-bool ClientSession::must_yield() const { return is_contended_ && core_.context().now_ms() >= deadline_ms_; }
+bool ClientSession::must_yield() const { return is_contended() && core_.context().now_ms() >= deadline_ms_; }
 
 void ClientSession::on_tick() {
     ClientWire& wire = core_.wire;
@@ -135,7 +136,7 @@ void ClientSession::on_tick() {
 
 std::uint64_t ClientSession::next_tick_ms() const {
     const ClientWire& wire = core_.wire;
-    if (phase_ != Phase::online || is_contended_ || !wire.has_socket() || wire.has_backlog() ||
+    if (phase_ != Phase::online || is_contended() || !wire.has_socket() || wire.has_backlog() ||
         intake_.may_have_full_window() || (delivery_ && delivery_->owes_checkpoint()))
         return 0;
     const std::uint64_t limit_ms = std::uint64_t{core_.terms.keep_alive_s} * 1500;
@@ -283,7 +284,7 @@ void ClientSession::redirect(StagedMessage& message, MappedTopic& topic) {
 
 // A will whose topic is down must not keep a device out for good. It is outdated anyway, as the device is back.
 bool ClientSession::gives_up_staged() {
-    if (is_contended_) return must_yield() && phase_ == Phase::closing;
+    if (is_contended()) return must_yield() && phase_ == Phase::closing;
     const std::uint64_t waited_ms = core_.context().now_ms() + kAcceptTimeoutMs - deadline_ms_;
     if (phase_ != Phase::burying || !core_.wire.is_open() || waited_ms < kOldWillPatienceMs) return false;
     ++core_.context().counters.gaps;
@@ -404,11 +405,18 @@ void ClientSession::note_closed(std::uint64_t ago_ms) {
     if (terms.closed.wall_ms == 0) terms.closed.wall_ms = date_ms;
 }
 
+// The time for which a CONNECT waits for the mesh is no absence.
+std::uint64_t ClientSession::absence_ms(std::uint64_t returned_ms) const {
+    const std::uint64_t now_ms = core_.context().now_ms(), closed_ms = core_.context().age_ms(core_.terms.closed);
+    return closed_ms - std::min(closed_ms, now_ms - std::min(now_ms, returned_ms));
+}
+
 void ClientSession::bury() {
     if (!opening_->request) return;
     const ConnectRequest& request = *opening_->request;
-    const bool goes_on = !request.clean_start && closed_for_ms() < core_.terms.end_after_ms();
-    const bool is_will_due = !goes_on || closed_for_ms() >= core_.terms.will_after_ms();
+    const std::uint64_t absent_ms = absence_ms(request.arrived_ms);
+    const bool goes_on = !request.clean_start && absent_ms < core_.terms.end_after_ms();
+    const bool is_will_due = !goes_on || absent_ms >= core_.terms.will_after_ms();
     if ((is_will_due || is_will_staged_) && !publish_will()) {
         const bool is_behind_outage = !is_will_staged_ && core_.has_unstored() && core_.services.queues.is_any_down();
         if (!is_behind_outage || !gives_up_staged()) return;
@@ -473,7 +481,7 @@ void ClientSession::begin_closing() {
 // client has connected elsewhere. True once the claim is stored.
 bool ClientSession::close_provisional() {
     SessionClaim::Outcome outcome = SessionClaim::Outcome::failed;
-    if (opening_->claim && !is_contended_) {
+    if (opening_->claim && !is_contended()) {
         SessionClaim& claim = *opening_->claim;
         if (const auto will = unpack_record(core_.terms.will); will && !claim.outlives_connection()) {
             intake_.relay_will(*will);
@@ -503,10 +511,11 @@ void ClientSession::finish_closing() {
     if (!core_.lease->was_written()) return retire();
     leaves_unstored_ = core_.has_unstored();
     if (leaves_unstored_ && !must_yield() && !core_.services.queues.is_any_down()) return wait();
-    const bool is_will_due = !leaves_unstored_ && closed_for_ms() >= terms.will_after_ms();
+    const std::uint64_t absent_ms = absence_ms(contended_ms_);
+    const bool is_will_due = !leaves_unstored_ && absent_ms >= terms.will_after_ms();
     if (!terms.will.empty() && is_will_due && !must_yield() && !publish_will()) return;
     if (!core_.lease->is_settled()) return;
-    const bool has_ended = closed_for_ms() >= terms.end_after_ms();
+    const bool has_ended = absent_ms >= terms.end_after_ms();
     if (has_ended) {
         if (core_.is_persistent()) ++core_.context().counters.expired_sessions;
         core_.terms.expiry_s = 0;

@@ -78,7 +78,7 @@ class ClientSession final : public LeaseHolder, private PacketHandler {
     void on_staged_done(PacketId id, Reason reason) override;
     void redirect(StagedMessage& message, MappedTopic& topic) override;
     bool gives_up_staged() override;
-    bool on_contender(TaskNumber contender) override;
+    bool on_contender(TaskNumber contender, std::uint64_t arrived_ms) override;
     bool takes_packets() override;
     Handling on_packet(const Packet& packet) override;
 
@@ -87,6 +87,7 @@ class ClientSession final : public LeaseHolder, private PacketHandler {
     void on_acknowledgement(const Packet& packet);
     SessionDelivery& delivery();
 
+    bool is_contended() const { return contended_ms_ != kNeverMs; }
     bool must_yield() const;
     void step();
     void claim();
@@ -102,7 +103,7 @@ class ClientSession final : public LeaseHolder, private PacketHandler {
     void finish_closing();
     SessionTerms stored_terms() const;
     void note_closed(std::uint64_t ago_ms);
-    std::uint64_t closed_for_ms() const { return core_.context().age_ms(core_.terms.closed); }
+    std::uint64_t absence_ms(std::uint64_t returned_ms) const;
     bool publish_will();
     void retire();
 
@@ -111,13 +112,13 @@ class ClientSession final : public LeaseHolder, private PacketHandler {
     PublishIntake intake_;
     std::unique_ptr<SessionDelivery> delivery_;  // only with subscriptions or messages in flight
     std::unique_ptr<Opening> opening_;
-    std::uint64_t deadline_ms_;  // to get online, or to yield to a contender
+    std::uint64_t deadline_ms_;              // to get online, or to yield to a contender
+    std::uint64_t contended_ms_ = kNeverMs;  // when the first contender's CONNECT arrived
     std::uint64_t will_user_ = FairShares::kNoUser;
     std::uint32_t will_bytes_ = 0;
     std::uint16_t window_ = 1;
     Phase phase_;
     bool is_bridge_ = false;
-    bool is_contended_ = false;
     bool is_will_staged_ = false;
     bool leaves_unstored_ = false;
     bool has_ousted_other_node_ = false;

@@ -59,6 +59,7 @@ std::optional<ConnectRequest> ConnectRequest::from(const Connect& connect, Sessi
         return refuse(Reason::payload_format_invalid, "the will is not the UTF-8 that it claims to be");
     }
     ConnectRequest request;
+    request.arrived_ms = core.context().now_ms();
     request.is_id_assigned = connect.client_id.empty();
     request.client_id = request.is_id_assigned ? assigned_client_id(core.context()) : std::string(connect.client_id);
     request.asked_expiry_s = is_old && !connect.clean_start ? UINT32_MAX : properties.session_expiry_s.value_or(0);
@@ -162,7 +163,7 @@ SessionClaim::Outcome SessionClaim::acquire() {
         return Outcome::failed;
     }
     if (local != nullptr) {
-        if (!local->holder()->on_contender(core_.task.number())) {
+        if (!local->holder()->on_contender(core_.task.number(), request_->arrived_ms)) {
             core_.wire.close(Reason::server_busy);
             return Outcome::failed;
         }

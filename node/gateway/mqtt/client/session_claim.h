@@ -18,6 +18,7 @@ struct ConnectRequest {
     std::string client_id{};
     std::string address{};
     SessionTerms terms{};
+    std::uint64_t arrived_ms = 0;
     std::uint32_t asked_expiry_s = 0;
     std::uint32_t max_packet_bytes = UINT32_MAX;
     std::uint16_t window = 0;

@@ -41,7 +41,7 @@ class ShareSlot final : public LeaseHolder {
     void advance() override;
     StoredSession snapshot() override;
     void on_staged_done(PacketId /*id*/, Reason /*reason*/) override {}
-    bool on_contender(TaskNumber /*contender*/) override { return false; }
+    bool on_contender(TaskNumber /*contender*/, std::uint64_t /*arrived_ms*/) override { return false; }
 
     EngineContext& context_;
     SessionWriter& writer_;

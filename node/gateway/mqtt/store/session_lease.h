@@ -45,8 +45,9 @@ class LeaseHolder : public EngineTask {
     // Asked when the partition of a staged message has failed for seconds while the sessions' topic works.
     // True fails all its staged messages.
     virtual bool gives_up_staged() { return false; }
-    // Another task of this node wants the session. Returns true if the holder will store it and release the lease.
-    virtual bool on_contender(TaskNumber contender) = 0;
+    // Another task of this node wants the session, for a CONNECT that has arrived at that time. Returns true if the
+    // holder will store the session and release the lease.
+    virtual bool on_contender(TaskNumber contender, std::uint64_t arrived_ms) = 0;
 };
 
 // The holder is woken whenever stored_version() or is_fenced() changes.
