@@ -105,6 +105,8 @@ TEST_CASE("a clock that runs ahead deletes no program's retained record, and hid
     world.pass(30'000);
     CHECK(device.messages.empty());
     CHECK(counters_of(world).gaps == 1);
+    ScriptedClient(world, clean_connect("early")).subscribe({"t/#", kQos1});
+    CHECK(counters_of(world).gaps > 1);
     world.set_clock(0, 0);
     ScriptedClient newcomer(world, clean_connect("n"));
     newcomer.subscribe({"t/#", kQos1});

@@ -340,7 +340,7 @@ std::optional<MqttMessage> RetainedStore::message_within(const Slot& slot, const
         (value.place.is_exact() && value.place.point.offset < value.topic->end_in(horizon.ends, value.place.partition));
     if (!is_within) return std::nullopt;
     MqttMessage message = value.message();
-    if (context_.ages.is_expired(message)) return std::nullopt;
+    if (context_.ages.skips_expired(message)) return std::nullopt;
     return message;
 }
 
