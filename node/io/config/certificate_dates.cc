@@ -17,11 +17,15 @@ std::atomic<std::uint64_t>& latest_trusted_ms() {
     return wall_ms;
 }
 
+std::uint64_t start_ms_of(const X509* certificate) {
+    return certificate == nullptr ? 0 : unix_ms_of(*X509_get0_notBefore(certificate));
+}
+
 std::uint64_t floor_ms_of(X509_STORE_CTX& check) {
     const auto* connection =
         static_cast<const SSL*>(X509_STORE_CTX_get_ex_data(&check, SSL_get_ex_data_X509_STORE_CTX_idx()));
-    const X509* own = connection == nullptr ? nullptr : SSL_get_certificate(connection);
-    return std::max(latest_trusted_ms().load(), own == nullptr ? 0 : unix_ms_of(*X509_get0_notBefore(own)));
+    return std::max(latest_trusted_ms().load(),
+                    start_ms_of(connection == nullptr ? nullptr : SSL_get_certificate(connection)));
 }
 
 bool is_clock_below(std::uint64_t wall_ms) {
@@ -40,6 +44,11 @@ int check_again_by_floor(int is_valid, X509_STORE_CTX* check) {
 }  // namespace
 
 void set_latest_trusted_time(std::uint64_t wall_ms) { latest_trusted_ms() = wall_ms; }
+
+std::uint64_t time_for_expiry_ms(const ssl_ctx_st& context, std::uint64_t wall_ms) {
+    const std::uint64_t start_ms = start_ms_of(SSL_CTX_get0_certificate(&context));
+    return wall_ms >= start_ms ? wall_ms : std::max(latest_trusted_ms().load(), start_ms);
+}
 
 void verify_peers_by_floor(ssl_ctx_st& context) { SSL_CTX_set_verify(&context, SSL_VERIFY_PEER, check_again_by_floor); }
 

@@ -145,6 +145,10 @@ bool TlsContext::covers_host(std::string_view host) const {
            1;
 }
 
+std::uint64_t TlsContext::judged_ms(std::uint64_t wall_ms) const {
+    return time_for_expiry_ms(*context_->native_handle(), wall_ms);
+}
+
 std::uint64_t TlsContext::expires_ms() const {
     SSL_CTX* const handle = context_->native_handle();
     std::uint64_t first_ms = unix_ms_of(*X509_get0_notAfter(SSL_CTX_get0_certificate(handle)));

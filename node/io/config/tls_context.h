@@ -46,6 +46,8 @@ class TlsContext {
     std::uint64_t expires_ms() const;
     // When the last certificate of the clients' CA expires; UINT64_MAX without one.
     std::uint64_t client_ca_expires_ms() const;
+    // The time by which certificates expire; later than `wall_ms` if that has fallen back. See certificate_dates.h.
+    std::uint64_t judged_ms(std::uint64_t wall_ms) const;
     const TlsFiles& files() const { return files_; }
     // Of the files, before they were read.
     const std::string& version() const { return version_; }

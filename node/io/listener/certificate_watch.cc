@@ -34,12 +34,14 @@ std::vector<HealthProblem> CertificateWatch::problems(std::uint64_t wall_ms, con
     std::vector<HealthProblem> all;
     const auto current = tls_.get();
     if (!current) return all;
+    wall_ms = current->judged_ms(wall_ms);
     const auto add = [&](const std::string& what, std::uint64_t expires_ms) {
         const std::string advice =
             format_iso_time(expires_ms) + "; replace the file, which the node then reads by itself";
         if (wall_ms >= expires_ms) {
-            all.push_back({HealthKind("certificate_expired"), node,
-                           what + " has expired at " + advice + ". If that date lies ahead, set the node's clock"});
+            all.push_back(
+                {HealthKind("certificate_expired"), node,
+                 what + " has expired at " + advice + ". If that date lies ahead, synchronise the node's clock"});
         } else if (expires_ms - wall_ms <= kNoticeMs) {
             all.push_back({HealthKind("certificate_expiring"), node, what + " expires at " + advice});
         }

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from harness import wait_until
+from harness import Sedge, wait_until
 from http_client import Api, Certificates
 
 DAY_MS = 86_400_000
@@ -49,6 +49,16 @@ def test_certificates_work_in_1970_unless_they_had_expired(new_node, tmp_path, i
     now_ms = int(time.time() * 1000)
     trusted.write_text(f"{now_ms + 10 * DAY_MS}\n")
     assert served_in_1970() == (True, False)
+
+    # Further ahead it locks everybody out, and health tells.
+    trusted.write_text(f"{now_ms + 10_000 * DAY_MS}\n")
+    node = new_node(data=data, options=options, environment=in_1970).start()
+    assert not is_served(node, lasting)
+    wait_until(
+        lambda: b"certificate_expired" in Sedge(node).run("--json", "cluster", "health", ok=False).stdout,
+        "health tells",
+    )
+    node.kill()
 
     node = new_node(data=data, options=[*options, "--trust-clock"]).start()
     assert is_served(node, brief)
