@@ -46,6 +46,18 @@ TEST_CASE("without a right clock a session expires by running time, over restart
     }
 }
 
+TEST_CASE("a lower limit of the expiry also ends the stored sessions", "[ages]") {
+    MqttWorld world(1, 1);
+    ScriptedClient(world, lasting_connect("d")).subscribe({"t/#", kQos1});
+    world.pass(1'000);
+    world.around.options.max_session_expiry_s = 20;
+    restart(world);
+    world.pass(10'000);
+    CHECK(counters_of(world).sessions == 1);
+    world.pass(25'000);
+    CHECK(counters_of(world).sessions == 0);
+}
+
 TEST_CASE("a message expires after its time, whatever the wall clocks do", "[ages]") {
     const std::int64_t before_ms = GENERATE(-50 * kYearMs, -kYearMs), after_ms = GENERATE(std::int64_t{0}, kYearMs);
     const std::size_t nodes = GENERATE(1U, 3U);

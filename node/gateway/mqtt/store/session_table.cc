@@ -14,6 +14,12 @@ SessionTable::SessionTable(EngineContext& context, MeshView& mesh)
       tail_(context, topic_, [this](const RecordView& record) { apply(record); }),
       routes_(mesh.routes()) {}
 
+std::optional<StoredSession> SessionTable::state(std::string_view id) const {
+    std::optional<StoredSession> stored = rows_.state(id);
+    if (stored) stored->terms.expiry_s = std::min(stored->terms.expiry_s, context_.options.max_session_expiry_s);
+    return stored;
+}
+
 bool SessionTable::admits(std::string_view user, std::size_t unwritten) const {
     const Demand demand{"mqtt_sessions", context_.options.max_sessions, client_sessions_ + unwritten};
     return context_.counters.users.admits(demand, FairShares::user_named(user), counts_) && has_capacity_for(user);

@@ -41,7 +41,8 @@ class SessionTable {
     const SessionRows::Sessions& sessions() const { return rows_.sessions(); }
     std::span<const SessionRow> rows(std::string_view id) const { return rows_.rows(id); }
     const SessionRow* state_row(std::string_view id) const { return rows_.state_row(id); }
-    std::optional<StoredSession> state(std::string_view id) const { return rows_.state(id); }
+    // Its expiry is within this node's limit, which may have been lowered. Seams last only as long as that.
+    std::optional<StoredSession> state(std::string_view id) const;
 
     // Of a session whose state is offline: for how long it has been so at least, and how much longer than its
     // SessionTerms::due_after_ms().
