@@ -5,7 +5,7 @@ import struct
 import pytest
 
 import mqtt_wire as wire
-from harness import Mesh, wait_until
+from harness import Mesh, Sedge, wait_until
 from harness.node import PATIENCE_S
 from mqtt_support import V311, Device, mosquitto, stored, with_mqtt
 from mqtt_wire import Wire
@@ -141,3 +141,14 @@ def test_the_wills_of_a_killed_node_go_out_when_it_comes_back_without_its_mqtt_p
     killed.options = without_mqtt
     killed.start()
     assert panel.payloads(1) == [b"offline"]
+
+
+def test_the_wills_of_a_removed_node_wait_for_no_keep_alive(new_node):
+    mesh = Mesh(new_node, 4)
+    other, removed = with_mqtt(mesh.nodes[0]), with_mqtt(mesh.nodes[3])
+    mesh.start()
+    panel, device = Device().connect(other).subscribe("status"), Device("device")
+    device.paho.will_set("status", "offline", qos=1)
+    device.connect(removed)
+    Sedge(other).run("node", "remove", "n4")
+    assert panel.messages.get(timeout=40).payload == b"offline"  # those of a silent node take a minute

@@ -438,6 +438,7 @@ void MeshView::list_nodes() {
 void MeshView::on_nodes(const std::vector<NodeInfo>& nodes) {
     living_.clear();
     storing_nodes_ = 0;
+    removed_.insert(members_.begin(), members_.end());
     members_.clear();
     possible_writers_.clear();
     stopped_.clear();
@@ -451,6 +452,7 @@ void MeshView::on_nodes(const std::vector<NodeInfo>& nodes) {
             writers.insert(node.name);
         if (node.version.empty()) unheard.insert(node.name);
         members_.insert(node.name);
+        removed_.erase(node.name);
         const bool may_write = writers.contains(node.name) || may_be_02;
         if (may_write) possible_writers_.insert(node.name);
         if (node.state == "left" || !may_write) stopped_.insert(node.name);

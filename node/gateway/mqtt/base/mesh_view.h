@@ -184,8 +184,8 @@ class MeshView {
     bool is_member(std::string_view node) const { return members_.contains(node); }
     // The members that have an MQTT port, or may have one.
     const Routes::Names& possible_writers() const { return possible_writers_; }
-    // It has left the mesh, or runs without an MQTT port.
-    bool has_stopped_serving(std::string_view node) const { return stopped_.contains(node); }
+    // It has left the mesh or was removed from it, or runs without an MQTT port.
+    bool has_stopped_serving(std::string_view node) const { return stopped_.contains(node) || removed_.contains(node); }
     bool has_living_peers() const { return living_.size() > 1; }
     // A node that is taken for dead may be at work all the same.
     bool is_only_member() const { return members_.size() == 1; }
@@ -219,7 +219,7 @@ class MeshView {
     RequestChannel::Call rules_call_;
     Retry rules_retry_;
     std::uint32_t storing_nodes_ = 0;
-    Routes::Names members_, possible_writers_, stopped_;
+    Routes::Names members_, possible_writers_, stopped_, removed_;
     std::map<std::string, MappedTopic, std::less<>> topics_;
     MappedTopic* sessions_;
     MappedTopic* retained_;
