@@ -259,6 +259,21 @@ TEST_CASE("a cleared message stays so when the topic of the clearing record is d
     CHECK(retained_at(world, 0).empty());
 }
 
+TEST_CASE("the copy of a publish that creates its topic again names the new topic", "[retained]") {
+    MqttWorld world(1, 3);
+    ScriptedClient device(world, clean_connect("d"));
+    device.publish("t/a", "old", kQos1, true);
+    REQUIRE(world.ask(DeleteTopicRequest{"mqtt"}).error() == nullptr);
+    world.pass(3'000);
+    device.publish("t/b", "new", kQos1, true);
+    const TopicId id = std::get<TopicResponse>(world.ask(DescribeTopicRequest{"mqtt"}).body).topic.id;
+    const std::vector<LoggedRecord> copies = world.read_all(kMqttRetainedTopic);
+    const auto first = std::ranges::find(copies, "t/b", &LoggedRecord::key);
+    REQUIRE(first != copies.end());
+    const std::pair<std::string, std::string> holder(mqtt::kStoredInHeader, mqtt::stored_in("mqtt", mqtt::tag_of(id)));
+    CHECK(std::ranges::count(first->headers, holder) == 1);
+}
+
 TEST_CASE("a record that found no room is not retained later", "[retained]") {
     MqttWorld world(1, 1, {.max_retained_bytes = 3'000});
     ScriptedClient device(world, clean_connect("d"));

@@ -67,6 +67,12 @@ bool MappedTopic::need_created() {
     return need();
 }
 
+bool MappedTopic::need_present() {
+    const bool is_present = is_known() && seen_id_tag_ == id_tag_;
+    if (!is_present) on_error(ErrorCode::unknown_topic);
+    return is_present;
+}
+
 bool MappedTopic::is_down() const { return !is_known() && is_needed_ && context_.is_due(needed_since_ms_ + kOutageMs); }
 
 bool MappedTopic::raise_batch_limit() {

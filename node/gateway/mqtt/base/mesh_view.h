@@ -48,6 +48,8 @@ class MappedTopic {
     bool need();
     // The same for a topic that this node is about to write to.
     bool need_created();
+    // The same, but also false from the news of its deletion until its successor is known.
+    bool need_present();
     // It has been needed for a while, and cannot be looked up or created.
     bool is_down() const;
     bool is_looking_up() const { return step_ != Step::none; }

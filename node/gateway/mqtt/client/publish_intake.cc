@@ -73,7 +73,8 @@ Handling PublishIntake::take(const Publish& publish, bool marks_local) {
         return refuse(publish, Reason::payload_format_invalid, MqttProblem::malformed,
                       "a payload is not the UTF-8 that it claims to be");
     }
-    const bool has_topic = topic.need();
+    // An acknowledged copy must name the topic that gets its record.
+    const bool has_topic = publish.retain && publish.qos != QoS::at_most_once ? topic.need_present() : topic.need();
     RetainedStore& retained = services.retained;
     const bool may_retain = !publish.retain || retained.need() || (retained.is_down() && retained.topic().is_known());
     RecordView& record =
