@@ -5,6 +5,7 @@
 
 #include "node/gateway/mqtt/base/engine_limits.h"
 #include "node/gateway/mqtt/client/session_host.h"
+#include "node/gateway/mqtt/store/deletion_watch.h"
 
 namespace sedge::gateway::mqtt {
 
@@ -47,6 +48,7 @@ struct MqttParts {
         services.names.poll();
         services.rights.poll();
         services.owners.poll();
+        deletions.poll();
         services.mesh.poll();
         services.table.tail().poll();  // the parts above may have asked for a sync
     }
@@ -58,6 +60,7 @@ struct MqttParts {
     std::uint64_t routes_version = 0, mesh_version = 0;
     SessionServices services;
     SessionHost host{services};
+    DeletionWatch deletions{services.context, services.mesh, services.table};
 };
 
 MqttBroker::MqttBroker(RequestChannel& channel, MqttEnvironment& environment, MqttOptions options)

@@ -307,3 +307,17 @@ TEST_CASE("health hears of publishes that wait for a seam in a whole mesh", "[se
     REQUIRE(world.until([&] { return publisher.responses.contains(77); }));
     CHECK(counters_of(world).waited_ms == 0);
 }
+
+TEST_CASE("the deletion of a rule's topic is reported if an absent session may be owed its messages", "[seams]") {
+    const bool keeps_rule = GENERATE(false, true), has_read = GENERATE(false, true);
+    MqttWorld world(1, 1);
+    ScriptedClient(world, lasting_connect("s")).subscribe({"t/#", kQos1});
+    REQUIRE(world.ask(AddMqttRuleRequest{"t/#", "moved"}).error() == nullptr);
+    ScriptedClient(world, clean_connect("")).publish("t/a", "1");
+    if (!keeps_rule) REQUIRE(world.ask(RemoveMqttRuleRequest{"t/#"}).error() == nullptr);
+    if (has_read) REQUIRE(ScriptedClient(world, lasting_connect("s")).take(1) == Texts{"1"});
+    world.pass(3'000);
+    REQUIRE(world.ask(DeleteTopicRequest{"moved"}).error() == nullptr);
+    world.pass(3'000);
+    CHECK(counters_of(world).gaps == (keeps_rule || !has_read ? 1 : 0));
+}
