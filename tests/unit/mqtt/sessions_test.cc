@@ -46,6 +46,16 @@ TEST_CASE("a will follows silence, its delay and the session's end, but no DISCO
     CHECK(counters_of(world).expired_sessions == 1);
 }
 
+TEST_CASE("health hears of a will that is too large for its topic", "[sessions]") {
+    MqttWorld world(1, 1);
+    REQUIRE(world.ask(CreateTopicRequest{"mqtt", 1, 1, {{"max_batch_bytes", "4KB"}}}).error() == nullptr);
+    const std::string payload(10'000, 'x');
+    mq::Connect connect = clean_connect("d");
+    connect.will = mq::Will{"w/d", as_bytes(payload), kQos1};
+    ScriptedClient(world, connect).socket->close();
+    CHECK(world.until([&] { return counters_of(world).gaps == 1; }));
+}
+
 TEST_CASE("the other nodes publish the wills of a node that stays dead", "[sessions]") {
     MqttWorld world(3, 3);
     ScriptedClient watcher(world, clean_connect("w"), 1);

@@ -266,6 +266,8 @@ void ClientSession::on_staged_done(PacketId id, Reason reason) {
     if (reason == Reason::success || !must_yield()) core_.terms.will = Buffer();
     is_will_staged_ = false;
     if (reason == Reason::success) ++core_.context().counters.wills;
+    if (reason == Reason::quota_exceeded)
+        core_.context().report_gap("a will is dropped, because it is too large for its topic");
 }
 
 void ClientSession::redirect(StagedMessage& message, MappedTopic& topic) {
