@@ -104,6 +104,7 @@ void MqttBroker::on_access_changed() {
     parts_->services.retained.on_access_changed();
     parts_->services.layout.on_access_changed();
     parts_->services.owners.on_access_changed();
+    parts_->services.shares.on_access_changed();
     parts_->host.on_access_changed();
 }
 

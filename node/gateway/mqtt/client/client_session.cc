@@ -76,12 +76,6 @@ void ClientSession::on_peer_gone() {
     wake();
 }
 
-void ClientSession::on_access_changed() {
-    if (!delivery_ || !delivery_->subscriptions().has_shares()) return;
-    delivery_->on_access_changed();
-    wake();
-}
-
 void ClientSession::close(Reason reason) {
     // The will of a revoked login may be a thief's.
     if (reason == Reason::not_authorized) core_.terms.will = Buffer();

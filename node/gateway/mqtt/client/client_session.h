@@ -44,7 +44,6 @@ class ClientSession final : public LeaseHolder, private PacketHandler {
     void on_login(const MqttLogin& login);
     void on_sent(std::size_t bytes);
     void on_peer_gone();
-    void on_access_changed();
     void on_tick();
     // Until then on_tick() has nothing to do, unless the session has an event.
     std::uint64_t next_tick_ms() const;

@@ -47,7 +47,7 @@ struct SessionServices {
         context, table, placement,
         [this](const RecordView& record, std::uint64_t sent_after_ms) { relay.on_stranded(record, sent_after_ms); },
         [this](const RecordView& record) { feeds.on_requeued(MqttMessage(record)); }};
-    SharePlanner shares{context, mesh, writer, feeds, relay};
+    SharePlanner shares{context, mesh, rights, writer, feeds, relay};
     RecordMaker records;
 };
 

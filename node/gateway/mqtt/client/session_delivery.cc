@@ -34,9 +34,6 @@ bool SessionDelivery::may_deliver() {
 void SessionDelivery::advance() {
     is_cut_open_ = subscriptions_.has_scans();
     if (!may_deliver()) return;
-    const std::uint64_t routes = core_.services.mesh.routes().version();
-    must_check_shares_ |= std::exchange(checked_routes_, routes) != routes;
-    if (std::exchange(must_check_shares_, false)) subscriptions_.drop_forbidden_shares();
     if (!subscriptions_.resume() || !send_repeats()) return;
     send_records();
     if (has_refused_shared_ && window_.has_capacity(QoS::at_least_once)) {

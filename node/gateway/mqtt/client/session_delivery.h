@@ -27,7 +27,6 @@ class SessionDelivery final : private FeedTarget, private ShareMember {
     void on_progress() { has_changed_ = true; }
     bool owes_checkpoint() const { return has_changed_ && core_.is_persistent(); }
     void on_subscribed();
-    void on_access_changed() { must_check_shares_ = true; }
     // The connection has ended.
     void suspend();
     DeliveryState snapshot();
@@ -60,11 +59,9 @@ class SessionDelivery final : private FeedTarget, private ShareMember {
     const std::uint64_t begun_at_;  // in the sessions' log, behind the claim
     std::uint64_t stored_progress_ = 0;
     std::uint64_t next_checkpoint_ms_ = 0;
-    std::uint64_t checked_routes_ = 0;  // their version
-    bool is_cut_open_ = false;          // no record may be sent before the next scan has its place
+    bool is_cut_open_ = false;  // no record may be sent before the next scan has its place
     bool has_changed_ = false;
     bool has_refused_shared_ = false;
-    bool must_check_shares_ = true;
 };
 
 }  // namespace sedge::gateway::mqtt

@@ -49,7 +49,6 @@ void SessionHost::limit_input() {
 void SessionHost::on_access_changed() {
     ++other_events_;
     has_access_changed_ = true;  // the users are known only a moment later
-    for (const auto& [number, session] : sessions_) session->on_access_changed();
 }
 
 void SessionHost::wake_all() {

@@ -130,18 +130,14 @@ bool SubscriptionSet::store_changes_into(SessionDelta& delta) {
 
 // --- Subscribing ---
 
-// A plain subscription gets what the user may read of its topics. A member of a share must be able to take any message.
+// A plain subscription gets what the user may read of its topics.
 Reason SubscriptionSet::check(std::string_view text) const {
-    const auto parsed = parse_subscription(text);
-    if (!parsed) return Reason::topic_filter_invalid;
+    if (!parse_subscription(text)) return Reason::topic_filter_invalid;
     if (is_shared(text) && text.size() > kMaxSharedFilterBytes) return Reason::quota_exceeded;
-    const std::vector<MappedTopic*> topics = core_.services.mesh.own_topics_of_filter(parsed->filter);
-    const auto may_read = [&](const MappedTopic* topic) {
-        return is_shared(text) ? core_.rights->reads_all_of(topic->name(), parsed->filter)
-                               : core_.rights->reads_some_of(topic->name(), parsed->filter);
-    };
-    const bool is_allowed =
-        is_shared(text) ? std::ranges::all_of(topics, may_read) : std::ranges::any_of(topics, may_read);
+    const auto may_read = [&](const MappedTopic* topic) { return core_.rights->reads_some_of(topic->name(), text); };
+    MeshView& mesh = core_.services.mesh;
+    const bool is_allowed = is_shared(text) ? may_serve_share(mesh, *core_.rights, text)
+                                            : std::ranges::any_of(mesh.own_topics_of_filter(text), may_read);
     return is_allowed ? Reason::success : Reason::not_authorized;
 }
 
@@ -287,26 +283,6 @@ void SubscriptionSet::on_unsubscribe(const Unsubscribe& unsubscribe) {
 }
 
 // --- Upkeep ---
-
-bool SubscriptionSet::has_shares() const {
-    const auto first = subscriptions_.lower_bound(kSharePrefix);
-    return first != subscriptions_.end() && is_shared(first->first);
-}
-
-void SubscriptionSet::drop_forbidden_shares() {
-    auto each = subscriptions_.lower_bound(kSharePrefix);
-    while (each != subscriptions_.end() && is_shared(each->first)) {
-        if (check(each->first) == Reason::success) {
-            ++each;
-            continue;
-        }
-        core_.wire.report(
-            MqttProblem::not_authorized,
-            "user '" + core_.terms.user + "' may no longer be a member of '" + std::string(excerpt(each->first)) + "'");
-        each = remove(each);
-        core_.lease->write(SessionLease::Content::state);
-    }
-}
 
 void SubscriptionSet::forget_passed_starts() {
     if (!reader_ || reader_->is_behind() || !reader_->is_fitted() || !std::exchange(may_have_starts_, false)) return;

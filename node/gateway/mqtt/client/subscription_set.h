@@ -50,8 +50,6 @@ class SubscriptionSet {
     void on_unsubscribe(const Unsubscribe& unsubscribe);
     // No message may be delivered meanwhile.
     bool is_subscribing() const { return start_ != nullptr; }
-    // Ends the shared subscriptions that the user may no longer have. Requires known rights.
-    void drop_forbidden_shares();
     // Forgets the starts of subscriptions that the cursors have passed.
     void forget_passed_starts();
 
@@ -77,7 +75,6 @@ class SubscriptionSet {
     // The subscriptions that match get the retained messages from this MQTT topic on.
     void scan_again_from(std::string_view name);
     bool has_no_local() const { return no_locals_ > 0; }
-    bool has_shares() const;
     std::size_t size_bytes() const { return bytes_; }
 
     // Of a session that ends with its connection, only the shared subscriptions are stored.

@@ -6,6 +6,7 @@
 
 #include "node/gateway/mqtt/base/engine_limits.h"
 #include "schema/mqtt/topic_names.h"
+#include "schema/util/printable.h"
 
 namespace sedge::gateway::mqtt {
 namespace {
@@ -18,9 +19,15 @@ constexpr std::size_t kMembersReadPerMs = 10;
 
 }  // namespace
 
-SharePlanner::SharePlanner(EngineContext& context, MeshView& mesh, SessionWriter& writer, MqttFeeds& feeds,
-                           const LocalRelay& relay)
-    : context_(context), mesh_(mesh), writer_(writer), feeds_(feeds), relay_(relay) {}
+bool may_serve_share(MeshView& mesh, const UserRights& rights, std::string_view share) {
+    const std::string_view filter = parse_subscription(share).value_or(SubscriptionFilter()).filter;
+    return std::ranges::all_of(mesh.own_topics_of_filter(filter),
+                               [&](const MappedTopic* topic) { return rights.reads_all_of(topic->name(), filter); });
+}
+
+SharePlanner::SharePlanner(EngineContext& context, MeshView& mesh, RightsDirectory& rights, SessionWriter& writer,
+                           MqttFeeds& feeds, const LocalRelay& relay)
+    : context_(context), mesh_(mesh), rights_(rights), writer_(writer), feeds_(feeds), relay_(relay) {}
 
 const std::vector<TopicOffsets>* SharePlanner::birth_of(std::string_view share) const {
     const auto found = shares_.find(share);
@@ -63,25 +70,25 @@ void SharePlanner::poll() {
         for (const auto& [id, slot] : slots_) slot->on_tick();
         has_changed = true;
     }
-    if (has_changed) assign_slots();
+    if (has_changed && (list_nodes() || context_.is_stopping)) assign_slots();
 }
 
 void SharePlanner::read_members() {
     const SessionTable& table = writer_.table();
-    shares_.clear();
+    const auto former = std::exchange(shares_, {});  // it keeps the members' rights known
     for (const std::string_view id : table.sharing()) {
         const StoredSession state = table.state(id).value_or(StoredSession());
         for (const auto& [text, subscription] : state.delivery.subscriptions) {
             if (text.starts_with(kSharePrefix)) add_member(text, subscription.since, table.state_row(id)->header());
         }
     }
-    for (auto& [text, share] : shares_) std::ranges::sort(share.nodes);
+    listed_routes_ = 0;
 }
 
 // Members that found a share at the same time have different births. The earliest counts.
 void SharePlanner::add_member(const std::string& share, const std::vector<TopicOffsets>& since,
                               const SessionHeader& header) {
-    Share& found = shares_.try_emplace(share, Share{since, {}, FairShares::user_named(header.user)}).first->second;
+    Share& found = shares_.try_emplace(share, Share{since, FairShares::user_named(header.user)}).first->second;
     for (TopicOffsets& topic : found.birth) {
         const TopicOffsets* other = find_offsets(since, topic.topic);
         if (other == nullptr || other->tag != topic.tag) continue;
@@ -90,7 +97,30 @@ void SharePlanner::add_member(const std::string& share, const std::vector<TopicO
             if (other->offsets[i] < topic.offsets[i]) topic.take_from(*other, i);
         }
     }
-    if (header.kind == SessionHeader::Kind::connected) found.nodes.emplace_back(header.node);
+    if (header.kind == SessionHeader::Kind::connected)
+        found.connected.push_back({std::string(header.node), std::string(header.user), rights_.find(header.user)});
+}
+
+// Returns false while the rights of some member are not known.
+bool SharePlanner::list_nodes() {
+    if (listed_routes_ == mesh_.routes().version()) return true;
+    for (auto& [text, share] : shares_) {
+        share.nodes.clear();
+        for (const Member& member : share.connected) {
+            if (!member.rights->is_known) return false;
+            if (may_serve_share(mesh_, *member.rights, text)) {
+                share.nodes.push_back(member.node);
+            } else if (member.node == context_.options.node_name) {
+                context_.environment.on_problem(MqttProblem::not_authorized, 0,
+                                                "user '" + member.user + "' gets no messages of '" +
+                                                    std::string(excerpt(text)) +
+                                                    "' until it may read all topics of that filter again");
+            }
+        }
+        std::ranges::sort(share.nodes);
+    }
+    listed_routes_ = mesh_.routes().version();
+    return true;
 }
 
 bool SharePlanner::is_planned_here(const Share& share, std::size_t slot) const {

@@ -1,0 +1,41 @@
+// Shared subscriptions whose members have different permissions, while rules and permissions change.
+#include "tests/unit/mqtt/scripted_client.h"
+
+namespace sedge::sim {
+namespace {
+
+void let_read(MqttWorld& world, const std::string& user, const Texts& topics) {
+    std::vector<Permission>& permissions = world.around.users[user] = {};
+    for (const std::string& each : topics) permissions.push_back({Operation::read, ResourceKind::topic, each});
+    world.on_access_changed();
+    world.pass(1'000);
+}
+
+}  // namespace
+
+TEST_CASE("a member that a new rule shuts out gets the share's backlog once it has the permission", "[shares]") {
+    MqttWorld world(1, 3);
+    let_read(world, "worker", {"mqtt"});
+    ScriptedClient publisher(world, clean_connect("")), worker(world, as_user(lasting_connect("w"), "worker"), 1);
+    worker.subscribe({"$share/g/t/#", kQos1});
+    REQUIRE(world.ask(AddMqttRuleRequest{"t/#", "moved"}).error() == nullptr);
+    world.pass(2'000);
+    for (const char* job : {"1", "2"}) publisher.publish("t/a", job);
+    CHECK(worker.take(0).empty());
+    CHECK(world.around.problems[mq::MqttProblem::not_authorized] > 0);
+    let_read(world, "worker", {"mqtt", "moved"});
+    CHECK(worker.take(2) == Texts{"1", "2"});
+}
+
+TEST_CASE("a member that has lost its permission holds up no member at another node", "[shares]") {
+    MqttWorld world(1, 3);
+    let_read(world, "worker", {"mqtt"});
+    ScriptedClient other(world, clean_connect("o")), worker(world, as_user(lasting_connect("w"), "worker"), 1);
+    for (ScriptedClient* each : {&other, &worker}) each->subscribe({"$share/g/t/#", kQos1});
+    let_read(world, "worker", {});
+    for (int job = 0; job < 16; ++job) other.publish("t/a", "job");
+    CHECK(other.take(16).size() == 16);
+    CHECK(worker.messages.empty());
+}
+
+}  // namespace sedge::sim
