@@ -38,4 +38,28 @@ TEST_CASE("a member that has lost its permission holds up no member at another n
     CHECK(worker.messages.empty());
 }
 
+TEST_CASE("a record of a former topic goes to a member that may read it, or is reported", "[shares]") {
+    MqttWorld world(1, 1);
+    let_read(world, "old", {"mqtt", "moved"});
+    let_read(world, "new", {"moved"});
+    const bool is_present = GENERATE(false, true);
+    mq::Connect narrow = as_user(lasting_connect("o"), "old");
+    narrow.properties.receive_maximum = 1;
+    ScriptedClient old(world, narrow);
+    old.subscribe({"$share/g/t/#", kQos1});
+    old.socket->set_reading(false);
+    if (!is_present) old.socket->close();
+    ScriptedClient publisher(world, clean_connect(""));
+    for (const char* job : {"1", "2", "3"}) publisher.publish("t/a", job);
+    REQUIRE(world.ask(AddMqttRuleRequest{"t/#", "moved"}).error() == nullptr);
+    publisher.publish("t/a", "4");
+    ScriptedClient newcomer(world, as_user(clean_connect("n"), "new"));
+    newcomer.subscribe({"$share/g/t/#", kQos1});
+    world.pass(2'000);
+    old.socket->set_reading(true);
+    world.pass(2'000);
+    CHECK(old.messages.size() + newcomer.messages.size() == (is_present ? 4 : 1));
+    CHECK(counters_of(world).gaps == (is_present ? 0 : 3));
+}
+
 }  // namespace sedge::sim

@@ -120,8 +120,8 @@ void SessionDelivery::on_subscribed() {
     if (early_) early_->renew();
 }
 
-// A member is checked for the topics of the present rules. It skips what it may not read of former ones, and
-// the records that are not delivered under their keys.
+// The plan checks a member for the topics of the present rules. It may still lack a former one, or a key under which
+// a record is not delivered.
 ShareMember::Outcome SessionDelivery::offer_shared(std::string_view share, const MqttMessage& message,
                                                    const ShareReceipt& receipt) {
     if (may_have_got(message)) return Outcome::done;
@@ -131,10 +131,7 @@ ShareMember::Outcome SessionDelivery::offer_shared(std::string_view share, const
         receipt.place.feed != nullptr ? std::string_view(receipt.place.feed->name()) : receipt.relayed_to;
     const bool is_ready = may_deliver() && window_.next_repeat() == nullptr && window_.has_capacity(terms.qos);
     const bool may_read = core_.rights->allows(Operation::read, topic, message.record.key);
-    const bool is_foreign = core_.rights->allows_some(Operation::read, topic) &&
-                            as_text(message.record.key.value_or(ByteView())) != message.topic;
-    if (is_ready && !may_read && (is_foreign || core_.services.mesh.topic_of(message.topic).name() != topic))
-        return Outcome::done;
+    if (is_ready && !may_read && may_serve_share(core_.services.mesh, *core_.rights, share)) return Outcome::unreadable;
     if (!is_ready || !may_read) {
         has_refused_shared_ = true;
         return Outcome::refused;

@@ -18,11 +18,14 @@ ShareMember::Outcome ShareDirectory::offer(std::string_view share, const MqttMes
     const auto found = shares_.find(share);
     if (found == shares_.end()) return ShareMember::Outcome::refused;
     Members& members = found->second;
+    auto result = ShareMember::Outcome::unreadable;
     for (std::size_t tried = 0; tried < members.list.size(); ++tried) {
         const auto outcome = members.list[members.next++ % members.list.size()]->offer_shared(share, message, receipt);
+        if (outcome == ShareMember::Outcome::unreadable) continue;
         if (outcome != ShareMember::Outcome::refused) return outcome;
+        result = outcome;
     }
-    return ShareMember::Outcome::refused;
+    return result;
 }
 
 void ShareDirectory::settle(const ShareReceipt& receipt, bool is_acknowledged) {

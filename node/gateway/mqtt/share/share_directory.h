@@ -20,10 +20,11 @@ struct ShareReceipt {
 
 class ShareMember {
   public:
-    enum class Outcome : std::uint8_t { refused, done, unacknowledged };
+    enum class Outcome : std::uint8_t { refused, unreadable, done, unacknowledged };
 
     // `share` is the whole filter, with "$share/NAME/". After `unacknowledged` the member settles the receipt. After
-    // `refused` it wakes the waiting tasks when it has capacity again.
+    // `refused` it wakes the waiting tasks when it has capacity again. `unreadable`: its user may not read the record,
+    // and no permission for the present rules would change that.
     virtual Outcome offer_shared(std::string_view share, const MqttMessage& message, const ShareReceipt& receipt) = 0;
 
   protected:
@@ -45,7 +46,7 @@ class ShareDirectory {
     void leave(std::string_view share, ShareMember& member);
     std::size_t size() const { return shares_.size(); }
     bool contains(std::string_view share) const { return shares_.contains(share); }
-    // Offers the message to the members in turn.
+    // Offers the message to the members in turn. It is `unreadable` only if it is so for all.
     ShareMember::Outcome offer(std::string_view share, const MqttMessage& message, const ShareReceipt& receipt);
 
     void add_slot(TaskNumber slot, ShareSource& source) { slots_.emplace(slot, &source); }

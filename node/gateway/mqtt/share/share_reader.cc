@@ -5,6 +5,7 @@
 
 #include "node/gateway/mqtt/base/engine_limits.h"
 #include "schema/mqtt/topic_names.h"
+#include "schema/util/printable.h"
 
 namespace sedge::gateway::mqtt {
 namespace {
@@ -124,7 +125,7 @@ bool ShareReader::offer(const MqttMessage& message, const RecordPlace& place, bo
     if (slot.state != State::reading || place.is_before(slot.floor) || !matches(filter_, message.topic)) return true;
     if (context_.ages.skips_expired(message) || relay_.has_overtaken(message, place)) return true;
     if (is_holding() || returned_ > 0 || unsettled_.size() >= kMaxUnsettled) return false;
-    const auto outcome = directory_.offer(share_, message, {number(), place});
+    const auto outcome = hand_out(message, place);
     if (outcome == ShareMember::Outcome::refused) {
         wait();
         return false;
@@ -132,6 +133,15 @@ bool ShareReader::offer(const MqttMessage& message, const RecordPlace& place, bo
     if (outcome == ShareMember::Outcome::unacknowledged) unsettled_.push_back({place, false});
     slot.has_changed = true;
     return true;
+}
+
+// Waiting for a member that may read the record would stop the share for all others.
+ShareMember::Outcome ShareReader::hand_out(const MqttMessage& message, const RecordPlace& place) {
+    const ShareMember::Outcome outcome = directory_.offer(share_, message, {number(), place});
+    if (outcome != ShareMember::Outcome::unreadable) return outcome;
+    context_.report_gap("'" + std::string(excerpt(share_)) + "' skips a record of the topic '" + place.feed->name() +
+                        "', which none of its members at this node may read");
+    return ShareMember::Outcome::done;
 }
 
 void ShareReader::offer_relayed(const MqttMessage& message, std::string_view topic, std::uint64_t /*sent_after_ms*/) {
@@ -168,7 +178,7 @@ bool ShareReader::deliver_returned() {
             if (chunk == nullptr) return false;
             const auto records = chunk->records_from(place.offset);
             if (!records.empty() && records.front().offset == place.offset) {
-                outcome = directory_.offer(share_, records.front().message, {number(), place});
+                outcome = hand_out(records.front().message, place);
             }
         }
         if (outcome == ShareMember::Outcome::refused) {

@@ -69,6 +69,7 @@ class ShareReader final : public EngineTask, private FeedTarget, private ShareSo
     bool is_holding() const;
     void raise_floor(Slot& slot);
     void restart();
+    ShareMember::Outcome hand_out(const MqttMessage& message, const RecordPlace& place);
     bool deliver_returned();
 
     EngineContext& context_;
