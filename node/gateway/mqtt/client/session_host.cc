@@ -150,7 +150,9 @@ bool SessionHost::is_due(const std::string& id, const SessionHeader& holder, std
         const std::uint64_t dead_ms = services_.mesh.dead_for_ms(holder.node, in_touch_since_ms);
         if (services_.mesh.has_stopped_serving(holder.node))
             return dead_ms >= grace_ms || services_.mesh.is_alive(holder.node);
-        return dead_ms >= grace_ms && dead_ms + kReapGraceMs >= grace_ms + silence_limit_ms(id);
+        // A node that has missed the user's removal would take the session for that of a later namesake.
+        const std::uint64_t silence_ms = services_.owners.is_orphan(id, holder.user) ? 0 : silence_limit_ms(id);
+        return dead_ms >= grace_ms && dead_ms + kReapGraceMs >= grace_ms + silence_ms;
     }
     return services_.owners.is_orphan(id, holder.user) || services_.table.overdue_ms(id) >= grace_ms;
 }
