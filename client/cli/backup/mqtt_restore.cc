@@ -114,6 +114,10 @@ Status MqttRestore::append(const PartitionAddress& to, BatchBuilder& batch, std:
 Status MqttRestore::restore_sessions(std::size_t copy, const PartitionAddress& to) {
     SessionsRestore sessions(manifest_);
     Status status = read(copy, [&](const RecordView& record) { sessions.add(record); });
+    SessionsRestore present(manifest_);
+    Offset position;
+    if (status.ok()) status = mesh_.read_to_end(to, position, [&](const RecordView& record) { present.add(record); });
+    kept_sessions_ = sessions.queues_outranked_by(present);
     const std::uint64_t backup_ms = manifest_.copies[copy].finished_ms;
     BatchBuilder batch;
     sessions.for_each_record(backup_ms, [&](const std::string& key, const Buffer& value) {

@@ -3,6 +3,8 @@
 #pragma once
 
 #include <cstddef>
+#include <set>
+#include <string>
 #include <vector>
 
 #include "client/cli/backup/directory.h"
@@ -22,6 +24,8 @@ class MqttRestore {
     Status restore_state(std::size_t copy, std::uint32_t replicas);
     // For a restore of some topics: the retained messages whose records they have.
     Status restore_retained_of(const std::vector<std::size_t>& copies, std::uint32_t replicas);
+    // The clients and shares that restore_state() has left as the mesh had them, so that they miss the backup's queue.
+    const std::set<std::string>& kept_sessions() const { return kept_sessions_; }
 
   private:
     using Messages = std::map<std::string, Buffer, std::less<>>;
@@ -42,6 +46,7 @@ class MqttRestore {
     Admin& admin_;
     MeshCalls& mesh_;
     std::map<std::string, std::string, std::less<>> places_;  // by topic; see kStoredInHeader
+    std::set<std::string> kept_sessions_;
 };
 
 }  // namespace sedge::cli::backup

@@ -267,6 +267,11 @@ void RestoreRun::restore_mqtt(bool with_rules) {
         const Status status = mqtt.restore_state(topic.copy, topic.replicas);
         if (!status.ok()) report_.problem("topic '" + manifest_.copies[topic.copy].name + "' is not restored", status);
     }
+    const std::set<std::string>& kept = mqtt.kept_sessions();
+    if (kept.empty()) return;
+    report_.note("this mesh keeps its own state of " + counted(kept.size(), "MQTT subscriber") + ", such as '" +
+                 printable(excerpt(*kept.begin())) +
+                 "'. Those miss the messages that the backup had queued for them; `sedge consume` shows the records");
 }
 
 // A user who may restore the topics need not be allowed this.

@@ -13,6 +13,17 @@ void SessionsRestore::add(const RecordView& record) {
     }
 }
 
+std::set<std::string> SessionsRestore::queues_outranked_by(const SessionsRestore& present) const {
+    std::set<std::string> names;
+    for (const auto& [id, rows] : rows_.sessions()) {
+        const mqtt::SessionRow* newer = present.rows_.state_row(id);
+        if (newer == nullptr || newer->ballot == mqtt::SessionBallot()) continue;
+        if (rows_.state(id).value_or(mqtt::StoredSession()).delivery.cursors.empty()) continue;
+        names.insert(id.substr(id.find('/', id.starts_with(mqtt::kSlotIdPrefix) ? mqtt::kSlotIdPrefix.size() : 0) + 1));
+    }
+    return names;
+}
+
 // Each session gets the lowest ballot, so a device that has connected meanwhile keeps its present one.
 void SessionsRestore::for_each_record(std::uint64_t backup_ms, const OnRecord& on_record) const {
     for (const auto& [key, value] : seams_.records(backup_ms)) on_record(key, value);

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <set>
 #include <string>
 
 #include "client/cli/backup/seam_restore.h"
@@ -22,6 +23,8 @@ class SessionsRestore {
     void add(const RecordView& record);
     // `backup_ms` tells the seams from those of another backup.
     void for_each_record(std::uint64_t backup_ms, const OnRecord& on_record) const;
+    // The client ids and the shares that have a place in some log here, and a newer session in `present`.
+    std::set<std::string> queues_outranked_by(const SessionsRestore& present) const;
 
   private:
     mqtt::SessionRows rows_;

@@ -255,6 +255,12 @@ def test_a_restore_merges_with_what_connected_devices_have_written(lost_site):
     assert Device("viewer").connect(new).subscribe("#").payloads(2) == [b"new", b"queued"]
 
 
+def test_a_restore_names_a_subscriber_that_has_come_back_before_its_queue(lost_site):
+    backup, panel, new = lost_site
+    panel.connect(new).subscribe("plant/#")
+    assert b"1 MQTT subscriber, such as 'panel'" in Sedge(new).run("restore", backup).stderr
+
+
 def test_subscribers_of_the_new_node_get_no_restored_records(lost_site):
     backup, _, new = lost_site
     viewer, absent = Device("viewer").connect(new).subscribe("plant/#"), absent_subscriber(new, "plant/#", "absent")
