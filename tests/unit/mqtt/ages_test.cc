@@ -125,6 +125,25 @@ TEST_CASE("a clock that runs ahead deletes no program's retained record, and hid
     CHECK(newcomer.take(1) == Texts{"open"});
 }
 
+TEST_CASE("a retained message expires although its writer's clock is unknown", "[ages]") {
+    MqttWorld world(1, 1);
+    world.set_clock(0, -kYearMs);
+    ScriptedClient(world, lasting_connect("d")).subscribe({"t/#", kQos1});
+    BatchBuilder batch;
+    std::vector<RecordHeader> headers{{"mqtt.retain", as_bytes("1")}, {"mqtt.message_expiry", as_bytes("30")}};
+    const std::string of_another_mesh = std::to_string(world.time.clock.wall_ms()) + "/0/77/1000/78";
+    if (GENERATE(false, true)) headers.push_back({"mqtt.since", as_bytes(of_another_mesh)});
+    batch.add(world.time.clock.wall_ms(), as_bytes("t/a"), as_bytes("open"), headers);
+    ProduceRequest request;
+    request.topic = "mqtt";
+    request.partition = PartitionIndex{};
+    REQUIRE(world.ask(request, batch.finish()).error() == nullptr);
+    world.pass(20'000);
+    CHECK(counters_of(world).retained_messages == 1);
+    world.pass(25'000);
+    CHECK(counters_of(world).retained_messages == 0);
+}
+
 TEST_CASE("the sessions of a user that no node has seen yet wait for that user", "[ages]") {
     MqttWorld world(1, 1);
     const std::vector<Permission> permissions{{Operation::read, ResourceKind::topic, "*"}};

@@ -66,8 +66,9 @@ struct MqttMessage {
     std::optional<std::uint32_t> expiry_s;
     QoS qos = QoS::exactly_once;  // so a record from another protocol gets the subscription's QoS
     std::optional<std::uint64_t> relayed_at;
-    std::uint64_t number = 0;   // see kNumberHeader
-    std::uint64_t version = 0;  // of two retained messages in linked meshes, the higher one stays
+    std::uint64_t read_ms = UINT64_MAX;  // of a retained message: since when this node has its copy
+    std::uint64_t number = 0;            // see kNumberHeader
+    std::uint64_t version = 0;           // of two retained messages in linked meshes, the higher one stays
     bool is_copied = false;
     bool retain = false;
     bool is_from_mqtt = false;

@@ -34,17 +34,24 @@ std::uint64_t MessageAges::count_on(const Reading& reading) const {
     return reading.its_running_ms + own_ms - std::min(own_ms, reading.own_running_ms);
 }
 
+// Nothing else may tell the age of a message from a restore, a link or a program.
+std::uint64_t MessageAges::held_ms(const MqttMessage& message) const {
+    return context_.now_ms() - std::min(context_.now_ms(), message.read_ms);
+}
+
 std::uint64_t MessageAges::age_ms(const MqttMessage& message) const {
     if (!message.expiry_s) return 0;
     const std::optional<ClockStamp> stamp = clock_stamp_of(message.record);
-    if (!stamp) return message.age_ms_at(context_.wall_ms());
+    if (!stamp) return std::max(held_ms(message), message.age_ms_at(context_.wall_ms()));
     const auto known = readings_.find(stamp->incarnation);
     const std::uint64_t its_ms = known == readings_.end() ? 0 : count_on(known->second);
-    return std::max(context_.age_ms(stamp->moment), its_ms - std::min(its_ms, stamp->moment.running_ms));
+    return std::max(
+        {held_ms(message), context_.age_ms(stamp->moment), its_ms - std::min(its_ms, stamp->moment.running_ms)});
 }
 
 bool MessageAges::is_expiry_proven(const MqttMessage& message) const {
-    return is_expired(message) && (context_.moment().wall_ms != 0 || clock_stamp_of(message.record));
+    return is_expired(message) &&
+           (context_.moment().wall_ms != 0 || clock_stamp_of(message.record) || message.is_expired(held_ms(message)));
 }
 
 bool MessageAges::skips_expired(const MqttMessage& message) {

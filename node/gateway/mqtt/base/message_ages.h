@@ -47,6 +47,7 @@ class MessageAges {
     };
 
     std::string reading(std::uint64_t timestamp_ms) const;
+    std::uint64_t held_ms(const MqttMessage& message) const;
     std::uint64_t count_on(const Reading& reading) const;
     void note(std::uint64_t incarnation, Reading reading);
 

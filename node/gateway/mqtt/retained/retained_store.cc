@@ -130,6 +130,7 @@ void RetainedStore::apply(const RecordView& stored) {
         const auto place = std::ranges::find(stored.headers, kPlaceHeader, &RecordHeader::name);
         if (place != stored.headers.end()) copy.place = decode_place(holder->tag, place->value);
     }
+    copy.read_ms = context_.now_ms();
     const bool is_left_out = stored.value && bytes_ / 2 > context_.options.max_retained_bytes + kMaxTotalQueuedBytes;
     if (is_left_out)
         context_.environment.on_problem(MqttProblem::limit, 0,

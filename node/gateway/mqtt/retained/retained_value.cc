@@ -69,6 +69,12 @@ bool is_same_message(RecordView one, RecordView other) {
 
 }  // namespace
 
+MqttMessage RetainedValue::message() const {
+    MqttMessage result(unpack_record(packed).value_or(RecordView()));
+    result.read_ms = read_ms;
+    return result;
+}
+
 void RetainedValue::set_record(RecordView record) {
     std::erase_if(record.headers, [](const RecordHeader& each) {
         return std::ranges::count(kWayHeaders, each.name) > 0 || !is_utf8(as_bytes(each.name));

@@ -15,6 +15,7 @@ struct RetainedValue {
     std::uint64_t id_tag = 0;            // of that topic
     RetainedPlace place{};
     bool has_payload = false;
+    std::uint64_t read_ms = UINT64_MAX;  // of a copy
 
     bool exists() const { return !packed.empty(); }
     // A message ends with its topic.
@@ -23,7 +24,7 @@ struct RetainedValue {
         return place.is_known() && topic == &other && id_tag == other.id_tag() && place.partition == partition;
     }
     // The result refers to `packed`.
-    MqttMessage message() const { return MqttMessage(unpack_record(packed).value_or(RecordView())); }
+    MqttMessage message() const;
     // Leaves out the headers that only concern the record's way.
     void set_record(RecordView record);
 };
