@@ -10,6 +10,7 @@
 #include "client/cli/plain_sockets/entry_text.h"
 #include "client/consume/commit_size.h"
 #include "schema/topics/topic_ancestors.h"
+#include "schema/util/printable.h"
 #include "schema/util/quantity.h"
 
 namespace sedge::cli::backup {
