@@ -321,3 +321,30 @@ TEST_CASE("the deletion of a rule's topic is reported if an absent session may b
     world.pass(3'000);
     CHECK(counters_of(world).gaps == (keeps_rule || !has_read ? 1 : 0));
 }
+
+TEST_CASE("subscribers get what a program writes to a new rule's topic while the move waits", "[seams]") {
+    MqttWorld world(9, 3, {.rules = {{"t/#", "former"}}});
+    const gateway::Reply created = world.ask(CreateTopicRequest{"former", 1, 1, {}});
+    const std::string& holder = std::get<TopicResponse>(created.body).topic.partitions.at(0).replicas.at(0);
+    const std::size_t down = std::stoul(holder.substr(1)) - 1, up = (down + 1) % 3;
+    ScriptedClient(world, lasting_connect("absent"), up).subscribe({"t/#", kQos1});
+    ScriptedClient live(world, lasting_connect("live"), up), device(world, clean_connect(""), up);
+    live.subscribe({"t/#", kQos1});
+    device.publish("t/a", "1");
+    const bool is_older_than_rule = GENERATE(false, true);
+    if (is_older_than_rule) {
+        REQUIRE(world.ask(CreateTopicRequest{"moved", 1, 3, {}}).error() == nullptr);
+        produce_natively(world, "moved", "t/a", "from before the rule");
+    }
+    world.end(down, false);
+    world.pass(5'000);
+    REQUIRE(world.ask(AddMqttRuleRequest{"t/#", "moved"}).error() == nullptr);
+    world.pass(1'000);
+    if (!is_older_than_rule) (void)world.ask(CreateTopicRequest{"moved", 1, 2, {}});
+    produce_natively(world, "moved", "t/a", "2");
+    world.site.start(down);
+    world.pass(10'000);
+    device.publish("t/a", "3");
+    CHECK(live.take(3) == Texts{"1", "2", "3"});
+    CHECK(ScriptedClient(world, lasting_connect("absent"), up).take(3) == Texts{"1", "2", "3"});
+}

@@ -98,15 +98,29 @@ void EndsSurvey::on_failure(Topic& topic, const Status& status) {
                         status);
 }
 
+TopicOffsets EndsSurvey::Topic::as_offsets() const {
+    TopicOffsets result{name, tag};
+    for (const std::optional<std::uint64_t>& end : ends) result.offsets.push_back(end.value_or(0));
+    for (const std::optional<std::uint32_t>& epoch : epochs) result.epochs.push_back(epoch.value_or(0));
+    return result;
+}
+
+std::optional<TopicOffsets> EndsSurvey::ends_of(std::string_view name) const {
+    const auto topic = std::ranges::find(topics_, name, &Topic::name);
+    return topic != topics_.end() && topic->is_done() ? std::optional(topic->as_offsets()) : std::nullopt;
+}
+
 std::vector<TopicOffsets> EndsSurvey::ends() const {
     std::vector<TopicOffsets> all;
     for (const Topic& topic : topics_) {
-        if (topic.ends.empty()) continue;
-        TopicOffsets& ends = all.emplace_back(TopicOffsets{topic.name, topic.tag});
-        for (const std::optional<std::uint64_t>& end : topic.ends) ends.offsets.push_back(end.value_or(0));
-        for (const std::optional<std::uint32_t>& epoch : topic.epochs) ends.epochs.push_back(epoch.value_or(0));
+        if (!topic.ends.empty()) all.push_back(topic.as_offsets());
     }
     return all;
+}
+
+TopicOffsets EndsSurvey::restored_ends_of(std::string_view name) const {
+    const Topic& topic = *std::ranges::find(topics_, name, &Topic::name);
+    return {topic.name, topic.tag, topic.restored_ends};
 }
 
 std::vector<std::string> EndsSurvey::stamped() const {

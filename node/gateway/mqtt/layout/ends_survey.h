@@ -19,11 +19,16 @@ class EndsSurvey {
     // log so far, and has none behind its end.
     EndsSurvey(EngineContext& context, const TopicNames& topics, std::uint64_t seals_at);
 
+    // Nothing until that topic has responded. One that does not exist has the tag 0.
+    std::optional<TopicOffsets> ends_of(std::string_view name) const;
+
     // True once it is done, which the following require.
     bool poll();
     // Both leave out the topics that do not exist.
     std::vector<TopicOffsets> ends() const;
     std::vector<TopicWidth> widths() const;
+    // Where the records begin that no restore has brought. Requires one of its topics.
+    TopicOffsets restored_ends_of(std::string_view name) const;
     // Those with stamp_writer.
     std::vector<std::string> stamped() const;
 
@@ -39,6 +44,7 @@ class EndsSurvey {
         Retry retry{};
 
         bool is_done() const;
+        TopicOffsets as_offsets() const;
     };
 
     void ask(Topic& topic);

@@ -67,6 +67,7 @@ void LayoutMover::poll() {
     if (placement_.layout().version != version_) on_new_layout();
     if (context_.now_ms() >= next_expiry_ms_) expire_seams();
     const bool is_wanted = !placement_.is_as_wanted() || served_arrival_ < last_arrival_;
+    entries_.poll(is_wanted);
     const bool may_begin = (is_needed_ || table_.tail().is_loaded()) && mesh_.wanted_rules() != nullptr;
     if (!attempt_ && is_wanted && may_begin && placement_.is_known() && !placement_.layout().is_intent()) begin();
     if (attempt_) take_step(*attempt_);
@@ -120,6 +121,7 @@ void LayoutMover::take_step(Attempt& attempt) {
         }
         attempt.survey = std::make_unique<EndsSurvey>(context_, attempt.plan.topics, 0);
     }
+    if (attempt.step == Step::dry_run) entries_.note(attempt.plan, *attempt.survey);
     if ((attempt.step != Step::dry_run && attempt.step != Step::sealing) || !attempt.survey->poll()) return;
     if (attempt.step == Step::sealing || attempt.plan.topics.empty()) return end_move(attempt, *attempt.survey);
     Layout intent = placement_.layout();
@@ -129,7 +131,7 @@ void LayoutMover::take_step(Attempt& attempt) {
 }
 
 void LayoutMover::end_move(Attempt& attempt, const EndsSurvey& survey) {
-    const std::vector<TopicOffsets> ends = survey.ends();
+    const std::vector<TopicOffsets> ends = entries_.ends_for(attempt.plan, survey);
     Layout layout = attempt.plan.layout;
     assert(!layout.is_intent());
     layout.cancels = 0;

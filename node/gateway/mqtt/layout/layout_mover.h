@@ -12,7 +12,7 @@
 #include <string>
 #include <string_view>
 
-#include "node/gateway/mqtt/layout/ends_survey.h"
+#include "node/gateway/mqtt/layout/entry_points.h"
 #include "node/gateway/mqtt/layout/layout_writer.h"
 #include "node/gateway/mqtt/layout/move_plan.h"
 
@@ -21,7 +21,12 @@ namespace sedge::gateway::mqtt {
 class LayoutMover {
   public:
     LayoutMover(EngineContext& context, MeshView& mesh, SessionTable& table, Placement& placement)
-        : context_(context), mesh_(mesh), table_(table), placement_(placement), rules_call_(context.channel) {}
+        : context_(context),
+          mesh_(mesh),
+          table_(table),
+          placement_(placement),
+          entries_(context, mesh, table),
+          rules_call_(context.channel) {}
 
     // False for some seconds at most, while the rules are about to change. A task may wait() for it, and for follows().
     bool is_ready();
@@ -59,6 +64,7 @@ class LayoutMover {
     MeshView& mesh_;
     SessionTable& table_;
     Placement& placement_;
+    EntryPoints entries_;
     RequestChannel::Call rules_call_;
     Retry rules_retry_;
     std::unique_ptr<Attempt> attempt_;

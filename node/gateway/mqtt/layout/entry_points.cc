@@ -1,0 +1,73 @@
+#include "node/gateway/mqtt/layout/entry_points.h"
+
+#include <algorithm>
+
+#include "schema/mqtt/topic_names.h"
+
+namespace sedge::gateway::mqtt {
+namespace {
+
+bool names_topic(const Routes::Rules& rules, std::string_view topic) {
+    return topic == kDefaultTopic || std::ranges::count(rules, topic, &MqttRule::topic) > 0;
+}
+
+}  // namespace
+
+void EntryPoints::poll(bool is_move_wanted) {
+    if (!rules_at_start_ && mesh_.wanted_rules() != nullptr) rules_at_start_ = mesh_.rules_of_mesh();
+    if (!is_move_wanted) first_ends_.clear();
+}
+
+void EntryPoints::note(const MovePlan& plan, const EndsSurvey& dry_run) {
+    std::erase_if(first_ends_, [&](const auto& each) { return !plan.topics.contains(each.first); });
+    for (const std::string& topic : plan.topics) {
+        if (first_ends_.contains(topic)) continue;
+        if (std::optional<TopicOffsets> ends = dry_run.ends_of(topic)) first_ends_.emplace(topic, std::move(*ends));
+    }
+}
+
+bool EntryPoints::is_entered(const MovePlan& plan, std::string_view topic) const {
+    const auto has_named = [&](const Routes::StoredSeam& each) {
+        return names_topic(each.seam.former_rules, topic) || names_topic(each.seam.rules, topic);
+    };
+    return std::ranges::none_of(mesh_.routes().seams(), has_named) &&
+           std::ranges::none_of(plan.changes,
+                                [&](const MovePlan::Change& each) { return names_topic(each.former, topic); });
+}
+
+// A topic that was created since then is entered at its own first record.
+std::vector<TopicOffsets> EntryPoints::ends_for(const MovePlan& plan, const EndsSurvey& sealed) const {
+    std::vector<TopicOffsets> all = sealed.ends();
+    for (TopicOffsets& ends : all) {
+        const auto first = first_ends_.find(ends.topic);
+        if (first == first_ends_.end() || !is_entered(plan, ends.topic)) continue;
+        TopicOffsets entry = first->second.tag == ends.tag ? first->second : sealed.restored_ends_of(ends.topic);
+        entry.offsets.resize(ends.offsets.size());
+        for (std::size_t partition = 0; partition < ends.offsets.size(); ++partition) {
+            if (entry.offsets[partition] < ends.offsets[partition]) ends.take_from(entry, partition);
+        }
+        report_if_missed(plan, ends);
+    }
+    return all;
+}
+
+// Nothing tells which of the topic's records are newer than such a rule.
+void EntryPoints::report_if_missed(const MovePlan& plan, const TopicOffsets& entry) const {
+    if (!rules_at_start_ || !names_topic(*rules_at_start_, entry.topic) ||
+        std::ranges::all_of(entry.offsets, [](std::uint64_t end) { return end == 0; }))
+        return;
+    const auto reaches = [&](const auto& subscription) {
+        return may_hold(plan.layout.rules, entry.topic,
+                        parse_subscription(subscription.first).value_or(SubscriptionFilter()).filter);
+    };
+    const auto misses = [&](const auto& session) {
+        const DeliveryState delivery = table_.state(session.first).value_or(StoredSession()).delivery;
+        return find_offsets(delivery.cursors, entry.topic) == nullptr &&
+               std::ranges::any_of(delivery.subscriptions, reaches);
+    };
+    if (std::ranges::none_of(table_.sessions(), misses)) return;
+    context_.report_gap("subscribers skip the records that the topic '" + entry.topic +
+                        "' has so far, because its rule was added while no node served MQTT");
+}
+
+}  // namespace sedge::gateway::mqtt
