@@ -274,6 +274,20 @@ TEST_CASE("the copy of a publish that creates its topic again names the new topi
     CHECK(std::ranges::count(first->headers, holder) == 1);
 }
 
+TEST_CASE("a new rule brings no older retained record back from its topic", "[retained]") {
+    MqttWorld world(1, 1);
+    ScriptedClient device(world, clean_connect("d"));
+    REQUIRE(world.ask(CreateTopicRequest{"later", 1, 1, {}}).error() == nullptr);
+    retain_natively(world, "later", "t/a", "older");
+    REQUIRE(world.ask(AddMqttRuleRequest{"t/#", "moved"}).error() == nullptr);
+    device.publish("t/a", "newer", kQos1, true);
+    REQUIRE(world.ask(RemoveMqttRuleRequest{"t/#"}).error() == nullptr);
+    world.pass(2'000);
+    REQUIRE(world.ask(AddMqttRuleRequest{"t/#", "later"}).error() == nullptr);
+    world.pass(5'000);
+    CHECK(retained_at(world, 0) == Texts{"newer"});
+}
+
 TEST_CASE("a record that found no room is not retained later", "[retained]") {
     MqttWorld world(1, 1, {.max_retained_bytes = 3'000});
     ScriptedClient device(world, clean_connect("d"));

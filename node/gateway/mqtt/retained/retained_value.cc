@@ -58,6 +58,15 @@ bool is_left_at(const Seam& seam, const RetainedValue& value) {
             partition_of_key(as_bytes(name), partitions).value != place.partition);
 }
 
+// A seam says nothing about a topic that its rules do not name: the topic may have had the record long before.
+bool follows_one_of(std::span<const Routes::StoredSeam> seams, const RetainedValue& value) {
+    const std::string& topic = value.topic->name();
+    return std::ranges::any_of(seams, [&](const Routes::StoredSeam& each) {
+        return topic == kDefaultTopic || std::ranges::count(each.seam.rules, topic, &MqttRule::topic) > 0 ||
+               find_offsets(each.seam.ends, topic) != nullptr;
+    });
+}
+
 // A message that found no room has left only its timestamp.
 bool is_same_message(RecordView one, RecordView other) {
     if (one.timestamp_ms != other.timestamp_ms) return false;
@@ -119,7 +128,9 @@ bool replaces(const Routes& routes, const RetainedValue& value, const RetainedVa
     if (shares_log(value, other))
         return std::tie(value.place.point, value.place.kind) > std::tie(other.place.point, other.place.kind);
     const std::size_t own_seam = next_seam_of(routes, value), its_seam = next_seam_of(routes, other);
-    if (own_seam != its_seam) return own_seam > its_seam;
+    const auto [first, last] = std::minmax(own_seam, its_seam);
+    if (follows_one_of(std::span(routes.seams()).subspan(first, last - first), own_seam > its_seam ? value : other))
+        return own_seam > its_seam;
     // No seam orders the two logs, as when a program chooses partitions in its own way.
     return std::tuple(own.version, value.place.kind, payload_of(own)) >
            std::tuple(its.version, other.place.kind, payload_of(its));
