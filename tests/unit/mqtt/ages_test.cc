@@ -171,7 +171,7 @@ TEST_CASE("the others end the session of a removed user at a silent node, before
     world.pass(1'000);
     world.around.users["u"] = all;
     world.on_access_changed();
-    world.pass(8'000);
+    world.pass(GENERATE(0U, 8'000U));
     world.site.start(2);
     world.pass(8'000);
     CHECK(world.read_all("mqtt").size() == 1);

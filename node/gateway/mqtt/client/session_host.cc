@@ -144,17 +144,17 @@ bool SessionHost::is_due(const std::string& id, const SessionHeader& holder, std
     const std::uint64_t grace_ms = is_own ? 0 : kReapGraceMs + kReapStaggerMs * services_.mesh.rank();
     const bool is_slot = id.starts_with(kSlotIdPrefix);
     if (is_slot && services_.shares.may_have_members(share_of_slot_id(id))) return false;
+    // A holder that has missed the user's removal would take the session for that of a later namesake.
+    const bool is_orphan = services_.owners.is_orphan(id, holder.user);
     if (holder.kind != SessionHeader::Kind::offline) {
         if (services_.sources.has_unstored(id)) return false;
-        if (is_own) return true;
+        if (is_own || (is_orphan && holder.kind == SessionHeader::Kind::connected)) return true;
         const std::uint64_t dead_ms = services_.mesh.dead_for_ms(holder.node, in_touch_since_ms);
         if (services_.mesh.has_stopped_serving(holder.node))
             return dead_ms >= grace_ms || services_.mesh.is_alive(holder.node);
-        // A node that has missed the user's removal would take the session for that of a later namesake.
-        const std::uint64_t silence_ms = services_.owners.is_orphan(id, holder.user) ? 0 : silence_limit_ms(id);
-        return dead_ms >= grace_ms && dead_ms + kReapGraceMs >= grace_ms + silence_ms;
+        return dead_ms >= grace_ms && dead_ms + kReapGraceMs >= grace_ms + silence_limit_ms(id);
     }
-    return services_.owners.is_orphan(id, holder.user) || services_.table.overdue_ms(id) >= grace_ms;
+    return is_orphan || services_.table.overdue_ms(id) >= grace_ms;
 }
 
 // A node that is silent may only be out of range, with its clients still connected. Their sessions and wills wait as
