@@ -472,9 +472,9 @@ void ClientSession::begin_closing() {
     phase_ = Phase::closing;
 }
 
-// The will reaches this node's subscribers at once. A retained one must also replace what the client has retained, and
-// queued publishes are fenced best by a stored session. For both the session waits for its claim, which loses if the
-// client has connected elsewhere. True once the claim is stored.
+// The will reaches this node's subscribers at once. A retained one must also replace what the client has retained,
+// queued publishes are fenced best by a stored session, and a former session must end with its will. For these the
+// session waits for its claim, which loses if the client has connected elsewhere. True once the claim is stored.
 bool ClientSession::close_provisional() {
     SessionClaim::Outcome outcome = SessionClaim::Outcome::failed;
     if (opening_->claim && !is_contended()) {
@@ -484,7 +484,8 @@ bool ClientSession::close_provisional() {
             if (!MqttMessage(*will).retain) core_.terms.will = Buffer();
         }
         claim.outlive_connection();
-        const bool leaves_something = !core_.terms.will.empty() || core_.has_unstored();
+        const bool ends_former = core_.services.table.state_row(core_.lease->id()) != nullptr;
+        const bool leaves_something = ends_former || !core_.terms.will.empty() || core_.has_unstored();
         if (leaves_something && !core_.context().is_stopping) outcome = claim.advance();
         if (outcome == SessionClaim::Outcome::held) {
             end_provisional(claim.inherited());
