@@ -21,4 +21,27 @@ TEST_CASE("a clean visit during an outage ends the former session, with its will
     CHECK_FALSE(ScriptedClient(world, lasting_connect("d"), 2).session_present);
 }
 
+TEST_CASE("the others end no session that a returning node has just stored", "[outage]") {
+    MqttWorld world(1, 3);
+    ScriptedClient(world, lasting_connect("other")).publish("t/a", "1");
+    world.site.isolate(2, 30'000'000);
+    world.pass(10'000);
+    mq::Connect connect = with_will(clean_connect("d"), "state");
+    connect.keep_alive_s = 8;
+    ScriptedClient device(world, connect, 2);
+    // The others hear of the node's return only some seconds after its claim.
+    const std::uint64_t from_us = world.time.clock.now_us() + 8'000'000, until_us = from_us + 16'000'000;
+    world.around.response_delay_us = [&](std::size_t node, const RequestBody& body) -> std::uint64_t {
+        const std::uint64_t now_us = world.time.clock.now_us();
+        const bool is_late = node != 2 && now_us >= from_us && std::holds_alternative<MetadataRequest>(body);
+        return is_late ? until_us - std::min(until_us, now_us) : 0;
+    };
+    for (int second = 0; second < 40; ++second) {
+        device.socket->send(mq::Pingreq{});
+        world.pass(1'000);
+    }
+    CHECK(device.socket->is_open());
+    CHECK(world.read_all("mqtt").size() == 1);
+}
+
 }  // namespace sedge::sim

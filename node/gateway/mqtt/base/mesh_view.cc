@@ -383,6 +383,10 @@ std::uint64_t MeshView::dead_for_ms(std::string_view node, std::uint64_t not_bef
     return context_.now_ms() - std::max(since_ms, not_before_ms);
 }
 
+void MeshView::on_heard_from(std::string_view node) {
+    if (const auto found = dead_since_ms_.find(node); found != dead_since_ms_.end()) found->second = context_.now_ms();
+}
+
 std::size_t MeshView::rank() const {
     return static_cast<std::size_t>(std::ranges::lower_bound(living_, context_.options.node_name) - living_.begin());
 }

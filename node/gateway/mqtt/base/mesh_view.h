@@ -194,6 +194,8 @@ class MeshView {
 
     // For how long this node has taken another one for dead or gone, counted from `not_before_ms`; 0 if it lives.
     std::uint64_t dead_for_ms(std::string_view node, std::uint64_t not_before_ms);
+    // The sessions' log has a new record of the node, which is a sign of life that gossip may bring only later.
+    void on_heard_from(std::string_view node);
     bool is_alive(std::string_view node) const;
     // This node's place among the living nodes, from 0.
     std::size_t rank() const;

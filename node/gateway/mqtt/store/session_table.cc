@@ -12,7 +12,7 @@ SessionTable::SessionTable(EngineContext& context, MeshView& mesh)
     : context_(context),
       topic_(mesh.sessions_topic()),
       tail_(context, topic_, [this](const RecordView& record) { apply(record); }),
-      routes_(mesh.routes()) {}
+      mesh_(mesh) {}
 
 std::optional<StoredSession> SessionTable::state(std::string_view id) const {
     std::optional<StoredSession> stored = rows_.state(id);
@@ -47,7 +47,7 @@ void SessionTable::apply(const RecordView& record) {
         return;
     }
     if (const bool is_seam = key->id.starts_with(kSeamIdPrefix); is_seam || key->id == kLayoutId) {
-        if (layouts_.apply(*key, record.value) && is_seam) routes_.on_record(*key, record.value);
+        if (layouts_.apply(*key, record.value) && is_seam) mesh_.routes().on_record(*key, record.value);
         return;
     }
     const bool was_sharing = sharing_.erase(key->id) > 0;
@@ -62,6 +62,8 @@ void SessionTable::apply(const RecordView& record) {
         if (rows(key->id).empty() && former_user != 0) departed_.add(client_id, former_user);
     }
     note_absence(*key);
+    if (const auto header = record.value ? decode_session_header(*record.value) : std::nullopt)
+        mesh_.on_heard_from(header->node);
     const SessionRow* with_state = state_row(key->id);
     const bool has_shares = with_state != nullptr && with_state->header().has_shares;
     if (has_shares) sharing_.insert(sessions().find(key->id)->first);

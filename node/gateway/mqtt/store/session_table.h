@@ -88,7 +88,7 @@ class SessionTable {
     MappedTopic& topic_;
     std::vector<OnRecord> listeners_;
     LogTail tail_;
-    Routes& routes_;
+    MeshView& mesh_;
     SessionRows rows_;
     LayoutLog layouts_;
     std::uint64_t takeover_position_ = 0;
