@@ -44,4 +44,24 @@ TEST_CASE("the others end no session that a returning node has just stored", "[o
     CHECK(world.read_all("mqtt").size() == 1);
 }
 
+TEST_CASE("a share gets no message of QoS 0 twice when a member's node fades", "[outage]") {
+    MqttWorld world(GENERATE(1U, 2U, 3U), 3);
+    ScriptedClient publisher(world, clean_connect("")), near(world, clean_connect("n")),
+        far(world, clean_connect("f"), 2);
+    for (ScriptedClient* each : {&near, &far}) each->subscribe({"$share/g/t", kQos1});
+    world.pass(3'000);
+    for (int number = 0; number < 400; ++number) {
+        if (number == 37) world.site.isolate(2, 25'000'000);
+        publisher.socket->send(mq::Publish{"t", as_bytes(std::to_string(number))});
+        world.pass(100);
+    }
+    std::multiset<std::string> got;
+    for (ScriptedClient* each : {&near, &far}) {
+        for (const std::string& payload : each->take(0)) got.insert(payload);
+    }
+    CHECK(std::ranges::adjacent_find(got) == got.end());
+    CHECK(got.size() > 300);
+    CHECK(got.contains("399"));
+}
+
 }  // namespace sedge::sim

@@ -68,6 +68,9 @@ void SharePlanner::poll() {
         next_tick_ms_ = context_.now_ms() + kTickMs;
         context_.is_due(next_tick_ms_);
         for (const auto& [id, slot] : slots_) slot->on_tick();
+        for (const auto& [share, each] : readers_) {
+            if (const auto reader = each.lock()) reader->set_in_touch(table.tail().in_touch_since_ms().has_value());
+        }
         has_changed = true;
     }
     if (has_changed && (list_nodes() || context_.is_stopping)) assign_slots();

@@ -42,7 +42,8 @@ void ShareReader::set_awaits_others(bool awaits) {
     awaits_others_ = awaits;
 }
 
-void ShareReader::start(std::size_t slot, std::vector<TopicOffsets> floor) {
+void ShareReader::start(std::size_t slot, std::vector<TopicOffsets> floor, bool is_exact) {
+    slots_[slot].may_repeat = !is_exact;
     slots_[slot].state = State::starting;
     slots_[slot].floor = std::move(floor);
     wake();
@@ -107,6 +108,8 @@ void ShareReader::advance() {
         for (Slot& slot : slots_) raise_floor(slot);
     }
     if (deliver_returned() && has(State::reading)) reader_->catch_up();
+    if (reader_->is_behind()) return;
+    for (Slot& slot : slots_) slot.may_repeat = false;
 }
 
 void ShareReader::restart() {
@@ -120,10 +123,12 @@ void ShareReader::restart() {
     has_new_floors_ = true;
 }
 
-bool ShareReader::offer(const MqttMessage& message, const RecordPlace& place, bool /*is_backlog*/) {
+bool ShareReader::offer(const MqttMessage& message, const RecordPlace& place, bool is_backlog) {
     Slot& slot = slots_[slot_of_offset(place.offset)];
     if (slot.state != State::reading || place.is_before(slot.floor) || !matches(filter_, message.topic)) return true;
     if (context_.ages.skips_expired(message) || relay_.has_overtaken(message, place)) return true;
+    if (message.qos == QoS::at_most_once && slot.may_repeat && is_backlog) return true;
+    if (message.qos == QoS::at_most_once && !is_in_touch_) return false;
     if (is_holding() || returned_ > 0 || unsettled_.size() >= kMaxUnsettled) return false;
     const auto outcome = hand_out(message, place);
     if (outcome == ShareMember::Outcome::refused) {

@@ -33,8 +33,11 @@ class ShareReader final : public EngineTask, private FeedTarget, private ShareSo
     void expect(std::size_t slot, TaskNumber task);
     // Further slots are about to come from another node, and may have older records.
     void set_awaits_others(bool awaits);
-    // Delivers the slot's records from the highest of these offsets on.
-    void start(std::size_t slot, std::vector<TopicOffsets> floor);
+    // Out of touch with the sessions' log, the node may have lost its slots. Messages of QoS 0 wait meanwhile.
+    void set_in_touch(bool is_in_touch) { is_in_touch_ = is_in_touch; }
+    // Delivers the slot's records from the highest of these offsets on. `is_exact`: no former holder has gone beyond
+    // them. Otherwise it leaves out the messages of QoS 0 that are stored already, which must not arrive twice.
+    void start(std::size_t slot, std::vector<TopicOffsets> floor, bool is_exact);
     void stop(std::size_t slot);
     void remove(std::size_t slot);
 
@@ -54,6 +57,7 @@ class ShareReader final : public EngineTask, private FeedTarget, private ShareSo
         std::vector<TopicOffsets> floor{};
         std::uint64_t stored_progress = 0;
         bool has_changed = false;
+        bool may_repeat = false;  // until it has passed its backlog
     };
     struct Unsettled {
         RecordPlace place;
@@ -83,6 +87,7 @@ class ShareReader final : public EngineTask, private FeedTarget, private ShareSo
     std::deque<Unsettled> unsettled_;  // in the order of delivery
     std::size_t returned_ = 0;
     bool awaits_others_ = false;
+    bool is_in_touch_ = true;
     bool has_new_floors_ = false;
 };
 

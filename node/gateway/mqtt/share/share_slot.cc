@@ -75,11 +75,11 @@ void ShareSlot::advance() {
         phase_ = Phase::retired;
     }
     if (phase_ == Phase::claiming && lease_->is_settled()) {
-        std::vector<TopicOffsets> floor =
-            writer_.table().state(lease_->id()).value_or(StoredSession()).delivery.cursors;
+        StoredSession former = writer_.table().state(lease_->id()).value_or(StoredSession());
+        std::vector<TopicOffsets> floor = std::move(former.delivery.cursors);
         for (const TopicOffsets& birth : since_) raise_to(floor, birth);
         lease_->follow_former_holders();
-        reader_->start(slot_, std::move(floor));
+        reader_->start(slot_, std::move(floor), !former.terms.is_connected);
         phase_ = Phase::delivering;
         lease_->write(SessionLease::Content::state);
     }
