@@ -304,3 +304,16 @@ def test_absent_readers_get_the_records_that_a_new_disk_has_at_their_offsets(new
         Sedge(node).run("restore", tmp_path / "backup", "-r", "1")
     assert [each.payload for each in panel.connect(node).until()] == [b"1", b"2"]
     assert Sedge(node).run("consume", "plant", "-g", "g", "-e", ok=is_restored).stdout == b"1\n2\nend\n"
+
+
+def test_health_notes_a_programs_records_under_a_rule_that_came_while_no_node_served_mqtt(new_node):
+    mesh = Mesh(new_node, 3)
+    sedge, node = Sedge(mesh.nodes[0]), with_mqtt(mesh.nodes[2])
+    mesh.start()
+    absent_subscriber(node, "plant/#")
+    sedge.run("topic", "create", "plant", "--replicas", "3")
+    node.stop()
+    sedge.run("mqtt", "rule", "add", "plant/#", "plant")
+    sedge.run("mqtt", "publish", "plant/valve", "open")
+    node.start()
+    wait_until(lambda: b"mqtt_gap" in sedge.run("cluster", "health", ok=False).stdout, "the notice")

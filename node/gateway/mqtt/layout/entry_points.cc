@@ -13,9 +13,15 @@ bool names_topic(const Routes::Rules& rules, std::string_view topic) {
 
 }  // namespace
 
+// A node that starts still has the rules from before its stop, so the voters must tell.
 void EntryPoints::poll(bool is_move_wanted) {
-    if (!rules_at_start_ && mesh_.wanted_rules() != nullptr) rules_at_start_ = mesh_.rules_of_mesh();
     if (!is_move_wanted) first_ends_.clear();
+    if (rules_at_start_ || call_.is_pending() || !context_.is_due(retry_.due_ms())) return;
+    const auto on_reply = [this](const Reply& reply) {
+        if (const ErrorResponse* error = reply.error()) return retry_.on_failure(reply.now_ms, error->status.message);
+        rules_at_start_ = std::get<MqttRulesResponse>(reply.body).rules;
+    };
+    call_.start(ListMqttRulesRequest{}, on_reply, {}, {.asks_voters = true});
 }
 
 void EntryPoints::note(const MovePlan& plan, const EndsSurvey& dry_run) {
@@ -53,7 +59,7 @@ std::vector<TopicOffsets> EntryPoints::ends_for(const MovePlan& plan, const Ends
 
 // Nothing tells which of the topic's records are newer than such a rule.
 void EntryPoints::report_if_missed(const MovePlan& plan, const TopicOffsets& entry) const {
-    if (!rules_at_start_ || !names_topic(*rules_at_start_, entry.topic) ||
+    if ((rules_at_start_ && !names_topic(*rules_at_start_, entry.topic)) ||
         std::ranges::all_of(entry.offsets, [](std::uint64_t end) { return end == 0; }))
         return;
     const auto reaches = [&](const auto& subscription) {

@@ -16,7 +16,7 @@ namespace sedge::gateway::mqtt {
 class EntryPoints {
   public:
     EntryPoints(EngineContext& context, MeshView& mesh, const SessionTable& table)
-        : context_(context), mesh_(mesh), table_(table) {}
+        : context_(context), mesh_(mesh), table_(table), call_(context.channel) {}
 
     // `is_move_wanted`: this node's rules or partitions are not the layout's.
     void poll(bool is_move_wanted);
@@ -32,6 +32,8 @@ class EntryPoints {
     EngineContext& context_;
     MeshView& mesh_;
     const SessionTable& table_;
+    RequestChannel::Call call_;
+    Retry retry_;
     std::map<std::string, TopicOffsets, std::less<>> first_ends_;
     std::optional<Routes::Rules> rules_at_start_;  // the mesh's, which may have come while this node was down
 };
