@@ -68,7 +68,9 @@ TEST_CASE("a message expires after its time, whatever the wall clocks do", "[age
         world.pass(15'000);
     };
     set_clocks(before_ms);
-    ScriptedClient(world, lasting_connect("d")).subscribe({"t/#", kQos1});
+    ScriptedClient device(world, lasting_connect("d"));
+    device.subscribe({"t/#", kQos1});
+    device.disconnect();  // a delivery that has begun is repeated, however old
     for (const std::uint32_t expiry_s : {10U, 60U}) {
         mq::Properties properties;
         properties.message_expiry_s = expiry_s;
