@@ -225,7 +225,7 @@ void add_cluster_commands(CLI::App& app, Context& context) {
     run(info, context, nothing, [](const Context& c, int) { return cluster_info(c); });
     auto* health = add(*cluster, "health", "List the problems of the mesh. Exits 0 only if no node has a problem, and every partition has a leader and all its replicas in sync", "sedge cluster health || alarm");
     run(health, context, nothing, [](const Context& c, int) { return cluster_health(c); });
-    auto* wait = add(*cluster, "wait", "Wait until all nodes are alive, the voters are complete and all replicas are in sync. Links do not count", "sedge cluster wait --timeout 10m");
+    auto* wait = add(*cluster, "wait", "Wait until all nodes are alive, the voters are complete and all replicas are in sync. Links do not count. Without --timeout it waits for ever", "sedge cluster wait --timeout 10m");
     run(wait, context, nothing, [](const Context& c, int) { return cluster_wait(c); });
     auto* voters = add(*cluster, "voters", "List the nodes that vote on topics and leaders, and any change of voters in progress", "sedge cluster voters");
     run(voters, context, nothing, [](const Context& c, int) { return cluster_voters(c); });

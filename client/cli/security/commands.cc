@@ -10,8 +10,8 @@ namespace {
 
 constexpr const char* kUserNotes =
     "A key is for ZeroMQ clients, and a password for the listeners that take one; a user may have both. The password "
-    "is hashed here and never sent. Quotas apply at each node, and 0 means none. The quotas of the user '*' hold for "
-    "each user that has none of its own.";
+    "is hashed here and never sent. Quotas apply at each node. Where a user's quota is 0, that of the user '*' holds, "
+    "which by default is no limit.";
 
 constexpr const char* kAclNotes =
     "A PATTERN is a name, or a prefix followed by *; quote it, or the shell expands it.\n"

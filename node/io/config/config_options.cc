@@ -413,7 +413,7 @@ const std::array kOptions{
                  "admin.key, the public key of the user who may do everything (repeatable)", add_admin_key,
                  show_admin_keys, clear_admin_keys},
     ConfigOption{"allow_plain", "--allow-plain", Kind::flag, "",
-                 "also serve clients and nodes without keys, while a running mesh is being secured", set_allow_plain,
+                 "also serve clients and nodes that do not encrypt, while a running mesh is being secured", set_allow_plain,
                  [](const N& c) { return std::string(c.security.allows_plain ? "true" : "false"); }},
     ConfigOption{"previous_mesh_secret", "--previous-mesh-secret", Kind::one, "FILE",
                  "also serve clients and nodes with this mesh key, while it is being replaced (default: none)",
