@@ -193,6 +193,28 @@ TEST_CASE("no copy is stored before an earlier record of its MQTT topic", "[reta
     CHECK((std::ranges::is_sorted(got) && !got.empty() && got.back() == "2"));
 }
 
+TEST_CASE("the copies of a node that cannot load the retained messages overtake no record", "[retained]") {
+    MqttWorld world(1, 3);
+    ScriptedClient(world, clean_connect("first")).publish("other", "", kQos1, true);
+    world.around.response_delay_us = [](std::size_t node, const RequestBody& body) -> std::uint64_t {
+        const auto* fetch = std::get_if<FetchRequest>(&body);
+        const auto* produce = std::get_if<ProduceRequest>(&body);
+        const bool is_late =
+            fetch != nullptr ? fetch->topic == kMqttRetainedTopic : produce != nullptr && produce->topic == "mqtt";
+        return node == 2 && is_late ? 20'000'000 : 0;
+    };
+    ScriptedClient device(world, clean_connect("d"), 2);
+    device.socket->send(mq::Publish{"other", as_bytes("holds up the queue"), kQos1, false, false, 70});
+    device.socket->send(mq::Publish{"t/a", as_bytes("1"), kQos1, true, false, 71});
+    device.socket->send(mq::Publish{"t/a", as_bytes("2"), kQos1, true, false, 72});
+    world.pass(4'000);
+    ScriptedClient subscriber(world, clean_connect("s"));
+    subscriber.subscribe({"t/a", kQos1});
+    world.pass(45'000);
+    const Texts got = subscriber.take(2);
+    CHECK((std::ranges::is_sorted(got) && !got.empty() && got.back() == "2"));
+}
+
 TEST_CASE("a device that has lived only at a cut-off node leaves its retained will", "[retained]") {
     const bool comes_back = GENERATE(false, true);
     MqttWorld world(1, 3);

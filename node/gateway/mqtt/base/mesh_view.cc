@@ -240,6 +240,8 @@ void MappedTopic::on_described(const TopicInfo& info) {
     tag_ = tag_of(info.id, ancestors_);
     was_empty_ = ancestors_.empty() &&
                  std::ranges::all_of(info.partitions, [](const auto& each) { return each.start == each.end; });
+    seen_ends_.clear();
+    for (const PartitionInfo& each : info.partitions) seen_ends_.push_back(each.high_watermark.value);
     if (!info.partitions.empty()) most_replicas_ = std::max(most_replicas_, info.partitions.front().replicas.size());
     step_ = Step::none;
     is_needed_ = may_create_ = false;

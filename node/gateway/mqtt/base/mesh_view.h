@@ -73,6 +73,10 @@ class MappedTopic {
     const TopicAncestors& ancestors() const { return ancestors_; }
     // As of the last lookup, so a restore may have taken it since.
     bool was_empty() const { return was_empty_; }
+    // The partition's committed end at the last lookup, or less.
+    std::uint64_t seen_end(std::uint32_t partition) const {
+        return partition < seen_ends_.size() ? seen_ends_[partition] : 0;
+    }
     std::uint32_t partitions() const { return partitions_; }
     // Those that it had when this node first saw it, if it had never grown then; otherwise 0.
     std::uint32_t first_partitions() const { return first_partitions_; }
@@ -138,6 +142,7 @@ class MappedTopic {
     std::size_t awaited_partitions_ = 0;
     std::uint64_t tag_ = 0, id_tag_ = 0;
     TopicAncestors ancestors_;
+    std::vector<std::uint64_t> seen_ends_;
     SyncPolicy sync_policy_;
     std::uint64_t leaders_ = 0, leader_changes_ = 0;
     std::uint32_t partitions_ = 0, first_partitions_ = 0, written_partitions_ = 0;

@@ -102,8 +102,14 @@ std::string RetainedStore::version_for(const RecordView& record) const {
 RetainedPlace RetainedStore::bound_in(const MappedTopic& topic, std::uint32_t partition) const {
     const RetainedCheckpoint* checkpoint = checkpoint_of(topic);
     RetainedCheckpoint::Log log{{}, topic.is_of_level_4() ? 0 : RetainedCheckpoint::kOnlyCopies};
-    if (checkpoint != nullptr && partition < checkpoint->logs.size()) log = checkpoint->logs[partition];
-    if (!tail_.is_loaded() || log.counts_from == RetainedCheckpoint::kOnlyCopies) return {};
+    if (!tail_.is_loaded()) {
+        // A copy without a place would have to precede its record, and so could precede earlier records too.
+        log.read_to.offset = topic.seen_end(partition);
+        if (context_.are_writes_fenced()) log.counts_from = 0;
+    } else if (checkpoint != nullptr && partition < checkpoint->logs.size()) {
+        log = checkpoint->logs[partition];
+    }
+    if (log.counts_from == RetainedCheckpoint::kOnlyCopies) return {};
     log.read_to.offset = std::max(log.read_to.offset, restored_end(topic.ancestors(), PartitionIndex{partition}).value);
     return {RetainedPlace::Kind::bound, partition, log.read_to};
 }
