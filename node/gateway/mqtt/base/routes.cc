@@ -13,9 +13,13 @@ bool is_restored_seam(const Routes::StoredSeam& seam) { return seam.node.starts_
 
 }  // namespace
 
+bool names_topic(std::span<const MqttRule> rules, std::string_view topic) {
+    return topic == kDefaultTopic || std::ranges::count(rules, topic, &MqttRule::topic) > 0;
+}
+
 // A record that belongs to no rule has the MQTT topic TOPIC/KEY.
 bool may_hold(std::span<const MqttRule> rules, std::string_view topic, std::string_view filter) {
-    if (topic != kDefaultTopic && std::ranges::count(rules, topic, &MqttRule::topic) == 0) return false;
+    if (!names_topic(rules, topic)) return false;
     return std::ranges::count(topics_for_filter(rules, filter), topic) > 0 ||
            overlaps(filter, std::string(topic) + "/#");
 }

@@ -18,6 +18,9 @@
 
 namespace sedge::gateway::mqtt {
 
+// Whether these rules may put a message into the topic.
+bool names_topic(std::span<const MqttRule> rules, std::string_view topic);
+
 class Routes {
   public:
     using Rules = std::vector<MqttRule>;

@@ -5,13 +5,6 @@
 #include "schema/mqtt/topic_names.h"
 
 namespace sedge::gateway::mqtt {
-namespace {
-
-bool names_topic(const Routes::Rules& rules, std::string_view topic) {
-    return topic == kDefaultTopic || std::ranges::count(rules, topic, &MqttRule::topic) > 0;
-}
-
-}  // namespace
 
 // A node that starts still has the rules from before its stop, so the voters must tell.
 void EntryPoints::poll(bool is_move_wanted) {

@@ -62,8 +62,7 @@ bool is_left_at(const Seam& seam, const RetainedValue& value) {
 bool follows_one_of(std::span<const Routes::StoredSeam> seams, const RetainedValue& value) {
     const std::string& topic = value.topic->name();
     return std::ranges::any_of(seams, [&](const Routes::StoredSeam& each) {
-        return topic == kDefaultTopic || std::ranges::count(each.seam.rules, topic, &MqttRule::topic) > 0 ||
-               find_offsets(each.seam.ends, topic) != nullptr;
+        return names_topic(each.seam.rules, topic) || find_offsets(each.seam.ends, topic) != nullptr;
     });
 }
 
