@@ -182,6 +182,8 @@ void Site::isolate(std::size_t index, std::uint64_t duration_us) {
 }
 
 void Site::lose_messages(std::uint64_t per_mille, std::uint64_t duration_us) {
+    time_.note(name_ + " loses " + std::to_string(per_mille) + " of 1000 messages for " +
+               std::to_string(duration_us / 1000) + " ms");
     loss_per_mille_ = per_mille;
     lossy_until_us_ = time_.clock.now_us() + duration_us;
 }
