@@ -86,7 +86,8 @@ void audit_watcher(MqttWorld& world, const ModelWatcher& watcher, const std::str
     }
 }
 
-std::map<std::string, std::string> read_retained(MqttWorld& world) {
+// A fetch that the faults have lost holds the first message up until its time-out.
+std::map<std::string, std::string> read_retained(MqttWorld& world, bool expects_some) {
     std::map<std::string, std::string> retained;
     std::string surplus;
     bool is_done = false;
@@ -102,6 +103,7 @@ std::map<std::string, std::string> read_retained(MqttWorld& world) {
     socket->send(mq::Connect{});
     socket->send(mq::Subscribe{1, {{"#"}}});
     world.pass(500);
+    if (expects_some && retained.empty() && world.until([&] { return !retained.empty(); })) world.pass(500);
     socket->send(mq::Unsubscribe{2, {"#"}});
     require(world.until([&] { return is_done; }), "a new subscriber is served");
     socket->vanish();
@@ -111,7 +113,8 @@ std::map<std::string, std::string> read_retained(MqttWorld& world) {
 
 // Of a device that has died, an unacknowledged message may be retained although its record is not stored.
 void audit_retained(MqttWorld& world, const DeviceStreams& streams, const Payloads& log) {
-    std::map<std::string, std::string> retained = read_retained(world);
+    const auto is_retained = [](const auto& each) { return !each.first.starts_with("t/") && !each.second.empty(); };
+    std::map<std::string, std::string> retained = read_retained(world, std::ranges::any_of(log, is_retained));
     for (const auto& [topic, payloads] : log) {
         if (topic.starts_with("t/") || payloads.empty()) continue;
         const std::string& got = retained[topic];
