@@ -47,7 +47,9 @@ void PeerNotes::on_join_request(std::uint64_t now_ms, const Member& asker, bool 
     const auto [at, is_new] = askers_.try_emplace(asker.id);
     Asker& known = at->second;
     // Longer than between two questions of one who waits: it was in, or gave up, meanwhile.
-    if (is_new || now_ms >= known.last_ms + 2 * kAsksInVainMs) known.first_ms = now_ms;
+    const bool has_restarted = known.start_nonce != asker.facts.start_nonce;
+    if (is_new || has_restarted || now_ms >= known.last_ms + 2 * kAsksInVainMs) known.first_ms = now_ms;
+    known.start_nonce = asker.facts.start_nonce;
     known.last_ms = now_ms;
     known.was_refused = is_refused;
     known.name = asker.facts.name;

@@ -35,6 +35,7 @@ class PeerNotes {
     struct Asker {
         std::string name, address;
         std::uint64_t first_ms = 0, last_ms = 0;
+        std::uint64_t start_nonce = 0;
         bool was_refused = false;  // for its name
         bool asks_in_vain() const { return last_ms >= first_ms + kAsksInVainMs; }
     };

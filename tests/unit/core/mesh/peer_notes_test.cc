@@ -62,6 +62,16 @@ TEST_CASE("who asks to join again and again does not get in", "[peer_notes]") {
     CHECK(notes.askers(7'000).size() == PeerNotes::kMaxAskers);
 }
 
+TEST_CASE("a node that asks to join once at each start does not ask in vain", "[peer_notes]") {
+    PeerNotes notes;
+    Member restarting = asker(7);
+    for (std::uint64_t now_ms = 1'000; now_ms <= 10'000; now_ms += 3'000) {
+        ++restarting.facts.start_nonce;
+        notes.on_join_request(now_ms, restarting, false);
+    }
+    CHECK(!notes.askers(10'000).at(NodeId{7}).asks_in_vain());
+}
+
 TEST_CASE("another mesh is named, unless its name is none", "[peer_notes]") {
     PeerNotes notes;
     notes.on_other_mesh(1, "\x1b[2J", true);
