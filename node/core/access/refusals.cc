@@ -74,6 +74,8 @@ Status lacks_permission(const UserDirectory& users, const Principal& principal, 
         text.append("; besides, ").append(check_topic_name(need.name).message);
     } else if (!is_user || is_reserved_name(need.resource, need.name)) {
         text.append("; only the admin may");
+        if (need.name == kMqttSessionsTopic)
+            text.append(", and so only the admin disconnects or deletes an MQTT client");
     } else {
         text.append("; the admin can allow it with `");
         text.append(allow_command(user, need.operation.value_or(Operation::read), need)).append("`");
