@@ -82,7 +82,9 @@ std::string forced_quorum_text(const ForceQuorumResponse& forced, const std::vec
     std::string text = "the mesh goes on; voters: " + printable(join(forced.voters)) + "\n";
     if (!forced.fenced.empty()) {
         text += "fenced: " + printable(join(forced.fenced)) +
-                ". A fenced node that returns rejoins as a follower. To retire one: sedge node remove NAME\n";
+                ". A fenced node that returns rejoins as a follower. To retire one: sedge node remove NAME\n"
+                "If a topic has more replicas than nodes would remain, first join a node, or: sedge topic alter TOPIC "
+                "replicas=N\n";
     }
     for (std::size_t i = 0; i < std::min(remains.size(), kMaxListedRemains); ++i) {
         text += "topic " + printable(remains[i].subject) + ": " + printable(remains[i].message) + "\n";
