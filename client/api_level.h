@@ -99,6 +99,7 @@ SEDGE_RELEASED_FIELDS(RemovePermissionRequest, s.user, s.operation, s.resource, 
 SEDGE_RELEASED_FIELDS(LinkStatus, s.id, s.state, s.stall, s.remote_mesh, s.last_contact_ms, s.lag_records, s.lag_bytes,
                       s.rate, s.catch_up_ms, s.copied_records, s.copied_bytes, s.gaps, s.topics, s.delivery,
                       s.dead_letters);
+SEDGE_RELEASED_FIELDS(ListUsersRequest, s.user, s.after, s.with_passwords, s.effective);
 #endif
 
 // These have grown only after release 0.3.

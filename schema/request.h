@@ -205,6 +205,7 @@ struct ListUsersRequest {
     std::string_view after{};
     bool with_passwords = false;  // for a backup; only the admin may ask for the verifiers
     bool effective = false;       // with `user`: also the permissions of every user, and the name in place of {user}
+    bool with_ids = false;        // see ListUsersResponse::ids
 };
 
 // "add_permission", "remove_permission". With a key they are sent as "add_key_permission" and "remove_key_permission".

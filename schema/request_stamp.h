@@ -42,7 +42,7 @@ struct RequestStamp {
     std::uint64_t view = 0;  // a hash of the user's limits on the keys that it reads; 0: it has none
     StampedFence fence{};
     // Of describe_topic and list_mqtt_rules: the response reflects every change that the mesh has made before. Of
-    // list_users for one user: so does the error unknown_user.
+    // list_users for one user: so does the error unknown_user, and with `with_ids` the id.
     bool asks_voters = false;
     // Of a batch that refers only to topics with durability=os. It is not forwarded.
     bool skips_sync = false;

@@ -227,6 +227,7 @@ struct ListUsersResponse {
     std::vector<UserInfo> users;
     bool more = false;  // further users follow: ask again with `after` set to the last name
     bool needs_release_0_3 = false;  // an older backup would drop some of their rights, so it must not read this
+    std::vector<std::uint64_t> ids{};  // with `with_ids`: for each of `users`, what tells it from others of its name
 };
 
 struct ErrorResponse {

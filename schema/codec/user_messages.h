@@ -99,7 +99,8 @@ inline constexpr auto kFields<RemoveUserRequest> = Table{required("user", &Remov
 template <>
 inline constexpr auto kFields<ListUsersRequest> =
     Table{optional("with_passwords", &ListUsersRequest::with_passwords), optional("user", &ListUsersRequest::user),
-          optional("after", &ListUsersRequest::after), optional("effective", &ListUsersRequest::effective)};
+          optional("after", &ListUsersRequest::after), optional("effective", &ListUsersRequest::effective),
+          optional("with_ids", &ListUsersRequest::with_ids)};
 
 // Releases 0.2 and 0.3 ask alike for a backup. The field `users` therefore comes twice, first with a mechanism that 0.2
 // rejects. Later readers keep the second value.
@@ -115,7 +116,7 @@ template <>
 inline constexpr auto kFields<ListUsersResponse> =
     Table{optional("more", &ListUsersResponse::more),
           ComputedField<ListUsersResponse>{"users", write_users_guard, read_users, needs_users_guard},
-          always("users", &ListUsersResponse::users)};
+          always("users", &ListUsersResponse::users), optional("ids", &ListUsersResponse::ids)};
 
 template <>
 inline constexpr auto kFields<AddPermissionRequest> =

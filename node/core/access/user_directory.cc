@@ -219,7 +219,7 @@ std::uint64_t UserDirectory::view_of(const Principal& principal) const {
 
 Viewer UserDirectory::viewer_of(const Principal& principal) const {
     const Entry* entry = find(principal);
-    if (entry != nullptr) return {false, entry->first, permissions_of(entry->first)};
+    if (entry != nullptr) return {false, entry->first, permissions_of(entry->first), entry->second.id};
     return {is_unrestricted(principal) || principal.kind == Principal::Kind::node};
 }
 

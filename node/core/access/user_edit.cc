@@ -80,6 +80,7 @@ Result<std::optional<User>> added_user(const UserEdit& edit, const std::optional
                                        std::uint64_t new_credential) {
     User added = with_fields({}, edit, new_credential);
     added.permissions = edit.permissions;
+    added.id = std::max(new_credential, kLowestUserId);
     if (!current) return std::optional(std::move(added));
     if (added.key == current->key && added.password == current->password && added.quota == current->quota) {
         return current;

@@ -42,7 +42,8 @@ Result<UserEdit> user_edit_of(const RevokeUserRequest& request);
 Result<UserEdit> user_edit_of(const AddPermissionRequest& request);
 Result<UserEdit> user_edit_of(const RemovePermissionRequest& request);
 
-// The user after the edit, where nullopt means that there is none. A new key gets `new_credential`.
+// The user after the edit, where nullopt means that there is none. A new key gets `new_credential`, and so does a
+// new user as its id.
 Result<std::optional<User>> apply_edit(const UserEdit& edit, const std::optional<User>& current,
                                        std::uint64_t new_credential);
 

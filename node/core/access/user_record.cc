@@ -19,7 +19,8 @@ constexpr std::size_t kMaxStoredPermissionBytes = limits::kMaxTopicNameBytes + l
 static_assert(limits::kMaxPermissionsPerUser * kMaxStoredPermissionBytes < register_limits::kMaxValueBytes);
 
 void write_stored_user(MsgpackWriter& writer, const User& user) {
-    writer.array(kUserElements);
+    const bool has_id = user.id != kUnnumberedUser;
+    writer.array(kUserElements + (has_id ? 1 : 0));
     user.key ? writer.bin(std::as_bytes(std::span(*user.key))) : writer.nil();
     writer.uint(user.credential);
     codec::write_value(writer, user.password);
@@ -32,6 +33,7 @@ void write_stored_user(MsgpackWriter& writer, const User& user) {
         writer.str(permission.pattern);
         if (!permission.key.empty()) writer.str(permission.key);
     }
+    if (has_id) writer.uint(user.id);
 }
 
 bool read_stored_key(MsgpackReader& reader, std::optional<PublicKey>& out) {
@@ -60,13 +62,18 @@ bool read_stored_permissions(MsgpackReader& reader, std::vector<Permission>& out
     return std::ranges::adjacent_find(out, std::greater_equal<>()) == out.end();
 }
 
+// `elements` are those behind the permissions.
+bool read_stored_id(MsgpackReader& reader, std::uint32_t elements, UserId& out) {
+    return elements == 0 || (reader.read_uint(out) && out >= kLowestUserId && reader.skip(elements - 1));
+}
+
 bool read_stored_user(MsgpackReader& reader, User& out) {
     std::uint32_t size = 0;
     return reader.read_array(size) && size >= kUserElements && read_stored_key(reader, out.key) &&
            reader.read_uint(out.credential) && out.key.has_value() == (out.credential != 0) &&
            codec::read_value(reader, out.password) && check_password(out.password).ok() &&
            codec::read_value(reader, out.quota) && read_stored_permissions(reader, out.permissions) &&
-           reader.skip(size - kUserElements);
+           read_stored_id(reader, size - kUserElements, out.id);
 }
 
 }  // namespace

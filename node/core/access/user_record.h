@@ -10,6 +10,7 @@
 
 #include "node/core/consensus/register_messages.h"
 #include "schema/access.h"
+#include "schema/user_id.h"
 
 namespace sedge::node {
 
@@ -21,6 +22,7 @@ struct User {
     std::vector<ScramVerifier> password{};
     Quota quota{};
     std::vector<Permission> permissions{};  // sorted, without duplicates
+    UserId id = kUnnumberedUser;
     bool operator==(const User&) const = default;
 };
 

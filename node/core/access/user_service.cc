@@ -36,10 +36,10 @@ Status may_lack_users(const BrokerOptions& options) {
 }
 
 // The Authorizer admits `with_passwords` only from the admin.
-UserInfo listed_user(std::string_view name, const User& user, const ListUsersRequest& request) {
-    UserInfo info = describe_user(name, user);
+void add_to_list(ListUsersResponse& list, std::string_view name, const User& user, const ListUsersRequest& request) {
+    UserInfo& info = list.users.emplace_back(describe_user(name, user));
     if (request.with_passwords) info.password = user.password;
-    return info;
+    if (request.with_ids) list.ids.push_back(user.id);
 }
 
 }  // namespace
@@ -171,29 +171,32 @@ void UserService::on_list(Now now, const ConnectionId& from, std::uint64_t corre
     const auto found = users_.all().find(only);
     if (found != users_.all().end()) {
         ListUsersResponse response;
-        if (only > request.after) response.users.push_back(listed_user(only, found->second, request));
+        if (only > request.after) add_to_list(response, only, found->second, request);
         if (request.effective && !response.users.empty())
             response.users.front().permissions = users_.permissions_of(only);
-        return responder_.respond(from, correlation_id, response);
+        if (!request.with_ids) return responder_.respond(from, correlation_id, response);
+        return confirm(now, from, correlation_id, only, found->second.id,
+                       [this, from, correlation_id, response] { responder_.respond(from, correlation_id, response); });
     }
     if (!knows_users(now) && (!only.empty() || users_.all().empty() || request.with_passwords)) {
         return responder_.reject(from, correlation_id, may_lack_users(options_));
     }
-    if (!only.empty()) return reject_as_unknown(now, from, correlation_id, only);
-    responder_.respond(from, correlation_id, page_for(request));
+    if (only.empty()) return responder_.respond(from, correlation_id, page_for(request));
+    confirm(now, from, correlation_id, only, std::nullopt, [this, from, correlation_id, unknown = unknown_user(only)] {
+        responder_.reject(from, correlation_id, unknown);
+    });
 }
 
-// Gossip may bring a user late.
-void UserService::reject_as_unknown(Now now, const ConnectionId& from, std::uint64_t correlation_id,
-                                    std::string_view name) {
-    Status unknown = unknown_user(name);
-    if (!from.stamp.asks_voters || cluster_.decides_alone())
-        return responder_.reject(from, correlation_id, std::move(unknown));
-    const auto then = [this, from, correlation_id, unknown](Now, const RegisterValue* newest) {
+// Gossip may bring a user late, and its removal too.
+void UserService::confirm(Now now, const ConnectionId& from, std::uint64_t correlation_id, std::string_view name,
+                          std::optional<UserId> id, std::function<void()> respond) {
+    if (!from.stamp.asks_voters || cluster_.decides_alone()) return respond();
+    const auto then = [this, from, correlation_id, id, respond = std::move(respond)](Now, const RegisterValue* newest) {
         if (newest == nullptr)
             return responder_.reject(from, correlation_id, no_answer_from_voters("which users the mesh has"));
-        const bool exists = decode_user_record(*newest).value_or(UserRecord{}).user.has_value();
-        responder_.reject(from, correlation_id, exists ? may_lack_users(options_) : unknown);
+        const std::optional<User> user = decode_user_record(*newest).value_or(UserRecord{}).user;
+        if (user ? id == user->id : !id) return respond();
+        responder_.reject(from, correlation_id, may_lack_users(options_));
     };
     lookups_.look_up(now, user_register(name), then);
 }
@@ -215,7 +218,7 @@ ListUsersResponse UserService::page_for(const ListUsersRequest& request) const {
     auto next = users_.all().upper_bound(request.after);
     for (; next != users_.all().end() && bytes < kUserPageBytes; ++next) {
         bytes += listed_bytes(next->second);
-        page.users.push_back(listed_user(next->first, next->second, request));
+        add_to_list(page, next->first, next->second, request);
     }
     page.more = next != users_.all().end();
     const auto is_newer = [](const UserInfo& user) {

@@ -3,6 +3,8 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <optional>
 
 #include "node/core/access/user_proposer.h"
 #include "node/core/base/limit_listener.h"
@@ -28,7 +30,10 @@ class UserService {
     Status check_mesh(Now now) const;
     Status time_revocation(Now now, UserEdit& edit) const;
     Status check_capacity(Now now, const UserEdit& edit);
-    void reject_as_unknown(Now now, const ConnectionId& from, std::uint64_t correlation_id, std::string_view name);
+    // Calls `respond` unless the request asks the voters, and they do not give that id to the name. Without an id they
+    // must know no such user.
+    void confirm(Now now, const ConnectionId& from, std::uint64_t correlation_id, std::string_view name,
+                 std::optional<UserId> id, std::function<void()> respond);
     ListUsersResponse page_for(const ListUsersRequest& request) const;
 
     const BrokerOptions& options_;

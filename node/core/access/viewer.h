@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "schema/access.h"
+#include "schema/user_id.h"
 
 namespace sedge::node {
 
@@ -20,6 +21,7 @@ struct Viewer {
     bool is_unrestricted = false;
     std::string user{};
     std::vector<Permission> permissions{};
+    UserId user_id = kUnknownUserId;
 
     bool may_see(ResourceKind resource, std::string_view name) const {
         return is_unrestricted ||

@@ -192,6 +192,27 @@ TEST_CASE("a gateway learns that a user is unknown only from the voters", "[brok
     CHECK(MeshShell::error(mesh.ask(0, ListUsersRequest{"nobody"})) == ErrorCode::unknown_user);
 }
 
+TEST_CASE("a user keeps its id, and the voters tell it from a namesake", "[broker_users]") {
+    SecuredMesh mesh(3);
+    const ListUsersRequest request{.user = "ann", .with_ids = true};
+    const auto id_at = [&](std::size_t node) {
+        return body_of<ListUsersResponse>(mesh.await(mesh.send(node, request))).ids.at(0);
+    };
+    mesh.add_user("ann");
+    mesh.pass(5'000);
+    const UserId first = id_at(2);
+    CHECK(first >= kLowestUserId);
+    REQUIRE(MeshShell::error(mesh.await(mesh.send(0, AlterUserRequest{"ann", ""}))) == ErrorCode::ok);
+    CHECK(id_at(0) == first);
+    mesh.isolate(2);
+    REQUIRE(MeshShell::error(mesh.await(mesh.send(0, RemoveUserRequest{"ann"}))) == ErrorCode::ok);
+    mesh.add_user("ann");
+    CHECK(id_at(2) == first);
+    mesh.stamp.asks_voters = true;
+    CHECK(id_at(0) != first);
+    CHECK(MeshShell::error(mesh.await(mesh.send(2, request))) == ErrorCode::not_leader);
+}
+
 TEST_CASE("a user that only a minority has stored does not stay after a restart", "[broker_users]") {
     SecuredMesh mesh(3);
     mesh.add_user("ann");
