@@ -121,6 +121,8 @@ inline constexpr std::array kRows{
     HealthRow{"zmq_dropping", Severity::notice, Witness::node, Names::any_topic, false, kFeatureLevel3},
     HealthRow{"mqtt_rules_differ", Severity::problem, Witness::mesh, Names::nothing},
     HealthRow{"mqtt_not_stored", Severity::problem, Witness::node, Names::nothing},
+    HealthRow{"mqtt_share_stalled", Severity::notice, Witness::node, Names::any_topic, false, kFeatureLevel4},
+    HealthRow{"mqtt_on_one_node", Severity::notice, Witness::mesh, Names::subject_topic, false, kFeatureLevel4},
     HealthRow{"mqtt_gap", Severity::notice, Witness::node, Names::nothing, false, kFeatureLevel3},
     HealthRow{"mqtt_moved_during_upgrade", Severity::notice, Witness::node, Names::nothing, false, kFeatureLevel4},
     // Links

@@ -58,11 +58,11 @@ void MqttRules::apply(ByteView value) {
     ++version_;
 }
 
-bool MqttRules::stores_in(std::string_view topic) const {
-    const auto names_topic = [topic](const MqttRule& rule) { return rule.topic == topic; };
-    if (std::ranges::any_of(rules_, names_topic) || std::ranges::any_of(options_.mqtt_file_rules, names_topic))
-        return true;
-    return topic == mqtt::kDefaultTopic && has_port();
+std::set<std::string, std::less<>> MqttRules::topics() const {
+    std::set<std::string, std::less<>> names;
+    for (const MqttRule& rule : all()) names.insert(rule.topic);
+    if (has_port()) names.emplace(mqtt::kDefaultTopic);
+    return names;
 }
 
 bool MqttRules::has_port() const {

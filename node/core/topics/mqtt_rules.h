@@ -6,6 +6,8 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -51,8 +53,9 @@ class MqttRules final : public Part, public ProblemSource {
     std::vector<MqttRule> all() const;
     // Whether some member has an MQTT port.
     bool has_port() const;
-    // True if MQTT messages go to a topic of this name, as far as this node can tell.
-    bool stores_in(std::string_view topic) const;
+    // The topics that MQTT messages go to, as far as this node can tell.
+    std::set<std::string, std::less<>> topics() const;
+    bool stores_in(std::string_view topic) const { return topics().contains(topic); }
 
   private:
     using Edit = std::function<Status(std::vector<MqttRule>&)>;

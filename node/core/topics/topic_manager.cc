@@ -492,6 +492,16 @@ void TopicManager::on_delete(Now now, const ConnectionId& from, std::uint64_t co
 }
 
 void TopicManager::add_problems(Now /*now*/, std::vector<HealthProblem>& all) const {
+    for (const std::string& name : mqtt_rules_.topics()) {
+        const Topic* topic = catalogue_.find(name);
+        if (topic == nullptr || topic->description.replicas > 1) continue;
+        const std::uint32_t possible = possible_internal_replicas(cluster_, catalogue_);
+        if (possible == 1) break;
+        all.push_back({HealthKind("mqtt_on_one_node"), name,
+                       "only one node keeps these MQTT messages, and their publishers wait while it is down; for more "
+                       "copies: sedge topic alter " +
+                           name + " replicas=" + std::to_string(possible)});
+    }
     if (!cluster_.registers().is_full(max_register_bytes() / 4 * 3)) return;
     all.push_back({HealthKind("topics_nearly_full"), "mesh",
                    "there are so many topics and partitions that soon no more can be made: delete topics, or start the "

@@ -8,6 +8,7 @@
 #include "node/io/os/log.h"
 #include "node/io/os/wall_clock.h"
 #include "schema/mqtt/visit_record.h"
+#include "schema/util/printable.h"
 
 namespace sedge::node {
 namespace {
@@ -92,6 +93,13 @@ void MqttReport::add_problems(const std::string& node, std::vector<HealthProblem
         problems.push_back({HealthKind("mqtt_not_stored"), node,
                             "MQTT publishes wait, because this node cannot store them; the other problems or the "
                             "node's log (mqtt_problem) tell why"});
+    }
+    if (!counters_.stalled_share.empty()) {
+        problems.push_back({HealthKind("mqtt_share_stalled"), node,
+                            "the members of '" + printable(excerpt(counters_.stalled_share)) +
+                                "' at this node have taken no message for a minute, and this node's part of the "
+                                "messages waits for them. Restart them; if they disconnect, the members at other "
+                                "nodes get that part"});
     }
     if (last_unfenced_move_ms_ && now_ms < *last_unfenced_move_ms_ + kUnfencedMoveToldMs) {
         problems.push_back({HealthKind("mqtt_moved_during_upgrade"), node,

@@ -1,4 +1,4 @@
-// Shared subscriptions whose members have different permissions, while rules and permissions change.
+// Shared subscriptions whose members cannot all take messages: they lack permissions, or they stall.
 #include "tests/unit/mqtt/scripted_client.h"
 
 namespace sedge::sim {
@@ -36,6 +36,31 @@ TEST_CASE("a member that has lost its permission holds up no member at another n
     for (int job = 0; job < 16; ++job) other.publish("t/a", "job");
     CHECK(other.take(16).size() == 16);
     CHECK(worker.messages.empty());
+}
+
+TEST_CASE("a node tells of its stalled members while a member elsewhere could take their messages", "[shares]") {
+    MqttWorld world(1, 3);
+    mq::Connect narrow = clean_connect("w");
+    narrow.properties.receive_maximum = 1;
+    ScriptedClient other(world, clean_connect("o")), worker(world, narrow, 1);
+    worker.subscribe({"$share/g/t/#", kQos1});
+    worker.acknowledges = false;
+    const auto publish_jobs = [&] {
+        for (int job = 0; job < 16; ++job) other.publish("t/a", "job");
+    };
+    publish_jobs();
+    world.pass(70'000);
+    CHECK(counters_of(world, 1).stalled_share.empty());
+    other.subscribe({"$share/g/t/#", kQos1});
+    world.pass(5'000);
+    publish_jobs();
+    world.pass(70'000);
+    CHECK(counters_of(world, 1).stalled_share == "$share/g/t/#");
+    CHECK(counters_of(world, 0).stalled_share.empty());
+    worker.socket->close();
+    world.pass(10'000);
+    CHECK(counters_of(world, 1).stalled_share.empty());
+    CHECK(other.messages.size() == 32);
 }
 
 TEST_CASE("a record of a former topic goes to a member that may read it, or is reported", "[shares]") {

@@ -15,6 +15,7 @@ namespace {
 constexpr std::uint64_t kSlotPatienceMs = 5'000;
 // Two nodes that take each other for dead would otherwise claim the same slots in turn, as fast as they can write.
 constexpr std::uint64_t kFencedPauseMs = 1'000;
+constexpr std::uint64_t kStalledShareMs = 60'000;
 constexpr std::size_t kMembersReadPerMs = 10;
 
 }  // namespace
@@ -63,6 +64,7 @@ void SharePlanner::poll() {
         read_members();
         has_changed = true;
     }
+    if (slots_.empty()) stalled_share_.clear();
     if (shares_.empty() && slots_.empty()) return;
     if (context_.is_due(next_tick_ms_)) {
         next_tick_ms_ = context_.now_ms() + kTickMs;
@@ -71,9 +73,23 @@ void SharePlanner::poll() {
         for (const auto& [share, each] : readers_) {
             if (const auto reader = each.lock()) reader->set_in_touch(table.tail().in_touch_since_ms().has_value());
         }
+        find_stalled_share();
         has_changed = true;
     }
     if (has_changed && (list_nodes() || context_.is_stopping)) assign_slots();
+}
+
+// The slots stay: a member may be busy with a long job, which a hand-over would give to a second member too.
+void SharePlanner::find_stalled_share() {
+    const auto is_elsewhere = [this](const std::string& node) { return node != context_.options.node_name; };
+    stalled_share_.clear();
+    for (const auto& [text, each] : readers_) {
+        const auto reader = each.lock();
+        const auto since_ms = reader ? reader->refused_since_ms() : std::nullopt;
+        if (!since_ms || context_.now_ms() < *since_ms + kStalledShareMs) continue;
+        const auto share = shares_.find(text);
+        if (share != shares_.end() && std::ranges::any_of(share->second.nodes, is_elsewhere)) stalled_share_ = text;
+    }
 }
 
 void SharePlanner::read_members() {

@@ -37,6 +37,8 @@ class SharePlanner {
     // The different shares of the mesh.
     std::size_t size() const;
     bool holds_slots() const { return !slots_.empty(); }
+    // A share whose members here take no messages, which so wait although it has members elsewhere; empty if none.
+    const std::string& stalled_share() const { return stalled_share_; }
 
     void on_access_changed() { listed_routes_ = 0; }
     void poll();
@@ -57,6 +59,7 @@ class SharePlanner {
     void add_member(const std::string& share, const std::vector<TopicOffsets>& since, const SessionHeader& header);
     bool list_nodes();
     void assign_slots();
+    void find_stalled_share();
     bool is_planned_here(const Share& share, std::size_t slot) const;
     std::shared_ptr<ShareReader> reader_of(const std::string& share);
     bool is_free(const std::string& id);
@@ -72,6 +75,7 @@ class SharePlanner {
     std::map<std::string, Share, std::less<>> shares_;
     std::map<std::string, std::unique_ptr<ShareSlot>> slots_;  // by id
     std::map<std::string, std::uint64_t> awaited_since_ms_;    // the slots that another node should hand over
+    std::string stalled_share_;
     std::uint64_t read_version_ = 0;
     std::uint64_t listed_routes_ = 0;  // their version; 0 while the shares' nodes are outdated
     std::uint64_t next_read_ms_ = 0;

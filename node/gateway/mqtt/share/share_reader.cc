@@ -110,6 +110,7 @@ void ShareReader::advance() {
     if (deliver_returned() && has(State::reading)) reader_->catch_up();
     if (reader_->is_behind()) return;
     for (Slot& slot : slots_) slot.may_repeat = false;
+    if (returned_ == 0) refused_since_ms_.reset();
 }
 
 void ShareReader::restart() {
@@ -129,6 +130,7 @@ bool ShareReader::offer(const MqttMessage& message, const RecordPlace& place, bo
     if (context_.ages.skips_expired(message) || relay_.has_overtaken(message, place)) return true;
     if (message.qos == QoS::at_most_once && slot.may_repeat && is_backlog) return true;
     if (message.qos == QoS::at_most_once && !is_in_touch_) return false;
+    if (unsettled_.size() >= kMaxUnsettled) note_refusal();
     if (is_holding() || returned_ > 0 || unsettled_.size() >= kMaxUnsettled) return false;
     const auto outcome = hand_out(message, place);
     if (outcome == ShareMember::Outcome::refused) {
@@ -143,10 +145,15 @@ bool ShareReader::offer(const MqttMessage& message, const RecordPlace& place, bo
 // Waiting for a member that may read the record would stop the share for all others.
 ShareMember::Outcome ShareReader::hand_out(const MqttMessage& message, const RecordPlace& place) {
     const ShareMember::Outcome outcome = directory_.offer(share_, message, {number(), place});
+    outcome == ShareMember::Outcome::refused ? note_refusal() : refused_since_ms_.reset();
     if (outcome != ShareMember::Outcome::unreadable) return outcome;
     context_.report_gap("'" + std::string(excerpt(share_)) + "' skips a record of the topic '" + place.feed->name() +
                         "', which none of its members at this node may read");
     return ShareMember::Outcome::done;
+}
+
+void ShareReader::note_refusal() {
+    if (!refused_since_ms_) refused_since_ms_ = context_.now_ms();
 }
 
 void ShareReader::offer_relayed(const MqttMessage& message, std::string_view topic, std::uint64_t /*sent_after_ms*/) {
@@ -160,6 +167,7 @@ void ShareReader::on_settled(const RecordPlace& place, bool is_acknowledged) {
     Slot& slot = slots_[slot_of_offset(place.offset)];
     if (is_acknowledged) {
         unsettled_.erase(found);
+        refused_since_ms_.reset();
     } else {
         found->is_returned = true;
         returned_ += 1;

@@ -41,6 +41,8 @@ class ShareReader final : public EngineTask, private FeedTarget, private ShareSo
     void stop(std::size_t slot);
     void remove(std::size_t slot);
 
+    // Since when a record has waited while no member here took or acknowledged one; nothing if none waits.
+    std::optional<std::uint64_t> refused_since_ms() const { return refused_since_ms_; }
     // Whether a member still has to acknowledge one of its messages.
     bool is_owed(std::size_t slot) const;
     // Whether it has moved so far since the last cursors_of() that they should be stored again.
@@ -75,6 +77,7 @@ class ShareReader final : public EngineTask, private FeedTarget, private ShareSo
     void restart();
     ShareMember::Outcome hand_out(const MqttMessage& message, const RecordPlace& place);
     bool deliver_returned();
+    void note_refusal();
 
     EngineContext& context_;
     MqttFeeds& feeds_;
@@ -86,6 +89,7 @@ class ShareReader final : public EngineTask, private FeedTarget, private ShareSo
     std::optional<FeedReader> reader_;
     std::deque<Unsettled> unsettled_;  // in the order of delivery
     std::size_t returned_ = 0;
+    std::optional<std::uint64_t> refused_since_ms_;
     bool awaits_others_ = false;
     bool is_in_touch_ = true;
     bool has_new_floors_ = false;

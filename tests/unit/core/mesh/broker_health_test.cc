@@ -132,6 +132,17 @@ TEST_CASE("groups that were made when the mesh had one node spread to the nodes 
     CHECK(!is_told());
 }
 
+TEST_CASE("a topic of MQTT with one replica is named once the mesh could hold more", "[broker_health]") {
+    Health mesh(3);
+    for (const char* topic : {"meters", "other"})
+        REQUIRE(MeshShell::error(mesh.ask(0, CreateTopicRequest{topic, 1, 1, {}})) == ErrorCode::ok);
+    REQUIRE(mesh.until([&] { return MeshShell::error(mesh.ask(0, AddMqttRuleRequest{"m/#", "meters"})) == ErrorCode::ok; }));
+    CHECK(mesh.until([&] { return has(mesh.advice("mqtt_on_one_node", "meters"), "sedge topic alter meters replicas=3"); }));
+    CHECK(mesh.advice("mqtt_on_one_node", "other").empty());
+    REQUIRE(MeshShell::error(mesh.ask(0, AlterTopicRequest{"meters", {{"replicas", "3"}}})) == ErrorCode::ok);
+    CHECK(mesh.until([&] { return mesh.advice("mqtt_on_one_node", "meters").empty(); }));
+}
+
 TEST_CASE("a clock that is hours off is seen by everybody", "[broker_health]") {
     Health mesh(3);
     mesh.clock_ahead_ms[1] = 3 * 3'600'000;
