@@ -84,9 +84,15 @@ void added_fields(auto& archive, auto& state) {
     for (auto& each : state.delivery.in_flight) archive.number(each.epoch);
 }
 
+void write_added_fields(SessionOut& out, const StoredSession& state) {
+    added_fields(out, state);
+    if (state.terms.user_id != kUnknownUserId) out.number(state.terms.user_id);
+}
+
 void read_added_fields(SessionIn& in, StoredSession& state) {
     state.terms.closed.wall_ms = state.terms.closed_wall_ms;
     if (!in.is_at_end()) added_fields(in, state);
+    if (!in.is_at_end()) in.number(state.terms.user_id);
 }
 
 void seam_fields(auto& archive, auto& format, auto& seam) {
@@ -194,7 +200,7 @@ Buffer encode_session(std::string_view node, std::uint64_t incarnation, std::str
                       const StoredSession* state) {
     Buffer value = encode_first_fields(node, incarnation, user, state);
     SessionOut out(value);
-    if (state != nullptr) added_fields(out, *state);
+    if (state != nullptr) write_added_fields(out, *state);
     return value;
 }
 
@@ -225,7 +231,7 @@ Buffer encode_session_delta(std::string_view node, std::uint64_t incarnation, co
     Buffer value = encode_first_fields(node, incarnation, {}, &delta.state);
     SessionOut out(value);
     out.list(delta.removed, [&](const std::string& filter) { out.text(filter); });
-    added_fields(out, delta.state);
+    write_added_fields(out, delta.state);
     return value;
 }
 

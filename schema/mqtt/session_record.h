@@ -12,6 +12,7 @@
 #include "schema/bytes.h"
 #include "schema/mqtt/qos.h"
 #include "schema/mqtt_rules.h"
+#include "schema/user_id.h"
 
 namespace sedge::mqtt {
 
@@ -95,6 +96,7 @@ struct SessionTerms {
     Moment closed{};
     // One more than the time of the user's last revocation before the login; 0: not known.
     std::uint64_t revocation = 0;
+    UserId user_id = kUnknownUserId;  // not known in a session that an older release has stored, or a restore
 
     // These count from the end of the connection.
     std::uint64_t end_after_ms() const { return std::uint64_t{expiry_s} * 1000; }

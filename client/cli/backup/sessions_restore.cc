@@ -30,6 +30,7 @@ void SessionsRestore::for_each_record(std::uint64_t backup_ms, const OnRecord& o
     for (const auto& [id, rows] : rows_.sessions()) {
         auto state = rows_.state(id);
         if (!state) continue;
+        state->terms.user_id = kUnknownUserId;  // the restored user gets a new one
         for (mqtt::TopicOffsets& cursor : state->delivery.cursors) seams_.translate(cursor);
         const mqtt::SessionHeader header = rows_.state_row(id)->header();
         on_record(mqtt::encode_session_key({id, {}}),

@@ -11,6 +11,7 @@
 #include "node/gateway/mqtt/codec/packets.h"
 #include "schema/mqtt/mqtt_limits.h"
 #include "schema/mqtt/mqtt_rule.h"
+#include "schema/user_id.h"
 #include "schema/util/fair_shares.h"
 
 namespace sedge::gateway::mqtt {
@@ -57,6 +58,7 @@ struct MqttLogin {
     // The mesh's user, whose permissions apply. The admin may use all topics. So may a client without a user,
     // whose name is empty; its session has no owner while it is offline.
     std::string user{};
+    UserId user_id = kUnknownUserId;
     std::string address{};  // of the client, for people
 };
 

@@ -56,7 +56,8 @@ MqttVerdict mqtt_verdict_of(const LoginOutcome& outcome) {
             return failed_login(Reason::quota_exceeded, detail, MqttRefusal::connections);
     }
     const bool is_admin = outcome.principal.kind == Principal::Kind::admin;
-    return {{Reason::success, is_admin ? std::string(kAdminName) : outcome.viewer.user}, outcome.throttles};
+    const Viewer& viewer = outcome.viewer;
+    return {{Reason::success, is_admin ? std::string(kAdminName) : viewer.user, viewer.user_id}, outcome.throttles};
 }
 
 }  // namespace sedge::node

@@ -159,9 +159,29 @@ bool EngineHost::are_writes_fenced() { return around_.site.feature_level(node_) 
 
 void EngineHost::authenticate(mq::ConnectionNumber connection, std::optional<std::string_view> user,
                               std::optional<std::string_view> /*password*/) {
-    post([connection, name = std::string(user.value_or(""))](mq::MqttBroker& broker) {
-        broker.on_login(connection, {mq::Reason::success, name});
-    });
+    mq::MqttLogin login{mq::Reason::success, std::string(user.value_or(""))};
+    if (around_.logins_have_ids && around_.users.contains(login.user)) login.user_id = id_of(login.user);
+    post([connection, login](mq::MqttBroker& broker) { broker.on_login(connection, login); });
+}
+
+UserId EngineHost::id_of(std::string_view user) const {
+    const auto late = around_.late_user_ids.find(node_);
+    const auto& ids = late == around_.late_user_ids.end() ? around_.user_ids : late->second;
+    const auto found = ids.find(user);
+    return found == ids.end() ? kLowestUserId : found->second;
+}
+
+ResponseBody EngineHost::list_users(const ListUsersRequest& request, bool asks_voters) const {
+    if (asks_voters && request.with_ids && around_.late_user_ids.contains(node_))
+        return ErrorResponse{{ErrorCode::not_leader, "this node may not know all users yet"}, {}, {}, {}};
+    ListUsersResponse list;
+    for (const auto& [name, permissions] : around_.users) {
+        if (!request.user.empty() && request.user != name) continue;
+        list.users.push_back({.name = name, .permissions = permissions});
+        if (request.with_ids) list.ids.push_back(id_of(name));
+    }
+    if (request.user.empty() || !list.users.empty()) return list;
+    return ErrorResponse{{ErrorCode::unknown_user, "there is no such user"}, {}, {}, {}};
 }
 
 EngineHost::Connection& EngineHost::connection_of(mq::ConnectionNumber connection) {
@@ -230,18 +250,8 @@ bool EngineHost::responds_itself(const gateway::EncodedRequest& request) {
     }
     const auto* list = std::get_if<ListUsersRequest>(&decoded.body);
     if (list == nullptr) return false;
-    ResponseBody body = ErrorResponse{{ErrorCode::unknown_user, "there is no such user"}, {}, {}, {}};
-    if (const auto found = around_.users.find(list->user); found != around_.users.end()) {
-        body = ListUsersResponse{{UserInfo{.name = found->first, .permissions = found->second}}};
-    }
-    if (list->user.empty()) {
-        ListUsersResponse all;
-        for (const auto& [name, permissions] : around_.users)
-            all.users.push_back({.name = name, .permissions = permissions});
-        body = std::move(all);
-    }
     Buffer header;
-    encode_response(decoded.correlation_id, body, header);
+    encode_response(decoded.correlation_id, list_users(*list, request.stamp.asks_voters), header);
     on_response(std::move(header), {});
     return true;
 }

@@ -68,7 +68,11 @@ struct MqttSurroundings {
     MqttBug bug = MqttBug::none;
     // The hosts answer list_users and list_revocations from these, and accept any password.
     std::map<std::string, std::vector<Permission>, std::less<>> users{};
+    std::map<std::string, UserId, std::less<>> user_ids{};  // a user that is missing here has kLowestUserId
     std::vector<Revocation> revocations{};
+    bool logins_have_ids = true;  // otherwise sessions are stored as by a restore
+    // These nodes go by their own ids, as if gossip were late, and so disagree with the voters.
+    std::map<std::size_t, std::map<std::string, UserId, std::less<>>> late_user_ids{};
     std::map<mq::MqttProblem, std::uint64_t> problems{};
     std::uint64_t produce_requests = 0;
     bool fails_metadata = false;  // as at a node that may not know all topics yet
@@ -121,6 +125,8 @@ class EngineHost final : public std::enable_shared_from_this<EngineHost>, privat
     Connection& connection_of(mq::ConnectionNumber connection);
     void read(mq::ConnectionNumber connection);
     void on_response(Buffer header, Buffer body);
+    UserId id_of(std::string_view user) const;
+    ResponseBody list_users(const ListUsersRequest& request, bool asks_voters) const;
     bool responds_itself(const gateway::EncodedRequest& request);
     void submit(gateway::EncodedRequest request);
     void use_core_time(gateway::EncodedRequest& request) const;

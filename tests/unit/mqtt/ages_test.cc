@@ -146,40 +146,6 @@ TEST_CASE("a retained message expires although its writer's clock is unknown", "
     CHECK(counters_of(world).retained_messages == 0);
 }
 
-TEST_CASE("the sessions of a user that no node has seen yet wait for that user", "[ages]") {
-    MqttWorld world(1, 1);
-    const std::vector<Permission> permissions{{Operation::read, ResourceKind::topic, "*"}};
-    world.around.users["u"] = permissions;
-    ScriptedClient(world, as_user(lasting_connect("d"), "u")).disconnect();
-    world.pass(1'000);
-    world.around.users.clear();
-    restart(world);
-    world.pass(900'000);
-    world.around.users["u"] = permissions;
-    world.on_access_changed();
-    CHECK(ScriptedClient(world, as_user(lasting_connect("d"), "u")).session_present);
-}
-
-TEST_CASE("the others end the session of a removed user at a silent node, before a namesake comes", "[ages]") {
-    MqttWorld world(1, 3);
-    const std::vector<Permission> all{{Operation::write, ResourceKind::topic, "*"}};
-    world.around.users["u"] = all;
-    ScriptedClient device(world, as_user(with_will(lasting_connect("d"), "w/d"), "u"), 2);
-    device.publish("t/a", "1");
-    world.pass(2'000);
-    world.end(2, true);
-    world.around.users.clear();
-    world.on_access_changed();
-    world.pass(1'000);
-    world.around.users["u"] = all;
-    world.on_access_changed();
-    world.pass(GENERATE(0U, 8'000U));
-    world.site.start(2);
-    world.pass(8'000);
-    CHECK(world.read_all("mqtt").size() == 1);
-    CHECK_FALSE(ScriptedClient(world, as_user(lasting_connect("d"), "u"), 2).session_present);
-}
-
 TEST_CASE("with a right clock the time without power counts", "[ages]") {
     MqttWorld world(1, 1);
     ScriptedClient(world, lasting_connect("d", 60)).disconnect();

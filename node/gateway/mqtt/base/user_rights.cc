@@ -47,7 +47,7 @@ RightsDirectory::RightsDirectory(EngineContext& context)
       revocations_call_(context.channel) {}
 
 std::shared_ptr<const UserRights> RightsDirectory::find(std::string_view user) {
-    if (user.empty() || user == kAdminName) return unrestricted_;
+    if (!is_stored_user(user)) return unrestricted_;
     wants_revocations_ = true;
     std::weak_ptr<UserRights>& slot = users_[std::string(user)];
     std::shared_ptr<UserRights> rights = slot.lock();

@@ -14,6 +14,9 @@
 
 namespace sedge::gateway::mqtt {
 
+// False for the admin, and for a client without a user.
+inline bool is_stored_user(std::string_view name) { return !name.empty() && name != kAdminName; }
+
 struct UserRights {
     // False from a change of the mesh's users until they have been read again. A task must wait() for that.
     bool is_known = false;

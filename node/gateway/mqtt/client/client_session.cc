@@ -58,6 +58,7 @@ void ClientSession::on_login(const MqttLogin& login) {
     will_user_ = FairShares::user_named(login.user);
     core_.context().memory.will_bytes_by_user.add(will_user_, will_bytes_);
     request.terms.user = login.user;
+    request.terms.user_id = login.user_id;
     request.address = login.address;
     core_.rights = core_.services.rights.find(login.user);
     opening_->claim.emplace(core_, std::string(kClientIdPrefix) + request.client_id, &request);
@@ -380,7 +381,7 @@ void ClientSession::inherit(StoredSession state) {
     core_.former_node = std::move(state.former_node);
     if (core_.services.placement.has_rules_of(core_.former_node)) core_.former_node.clear();
     note_closed(core_.services.table.offline_ms(core_.lease->id()));
-    if (core_.services.owners.is_orphan(core_.lease->id(), core_.terms.user)) {
+    if (core_.services.owners.is_orphan(core_.lease->id())) {
         core_.terms.expiry_s = 0;
         core_.terms.will = Buffer();
     }
@@ -531,26 +532,25 @@ bool ClientSession::publish_will() {
     if (!will || is_will_staged_) return !will;
     SessionServices& services = core_.services;
     if (!services.layout.is_ready() || core_.has_unstored()) return core_.not_yet();
+    const auto drop = [this](const std::string& cause) {
+        core_.wire.report(MqttProblem::not_authorized, "a will is dropped: user '" + core_.terms.user + "' " + cause);
+        core_.terms.will = Buffer();
+        return true;
+    };
     if (core_.terms.revocation != 0) {
         const std::uint64_t revocation = services.rights.revocation_of(core_.terms.user);
         if (revocation == 0) return core_.not_yet();
-        if (revocation > core_.terms.revocation) {
-            core_.wire.report(MqttProblem::not_authorized,
-                              "a will is dropped: user '" + core_.terms.user + "' is revoked");
-            core_.terms.will = Buffer();
-            return true;
-        }
+        if (revocation > core_.terms.revocation) return drop("is revoked");
     }
+    // This node has known the user at the login or at the claim, so another one of that name is the later one.
+    const SessionOwners::Match match = services.owners.match(core_.terms);
+    if (match == SessionOwners::Match::pending) return core_.not_yet();
+    if (match == SessionOwners::Match::namesake) return drop("was removed, and added again");
     const MqttMessage message(*will);
     MappedTopic& topic = services.mesh.topic_of(message.topic);
     if (!core_.rights->is_known) return core_.not_yet();
-    if (!core_.rights->allows(Operation::write, topic.name(), will->key)) {
-        core_.wire.report(MqttProblem::not_authorized, "a will is dropped: user '" + core_.terms.user +
-                                                           "' may no longer write " +
-                                                           core_.forbidden_write(topic.name(), message.topic));
-        core_.terms.will = Buffer();
-        return true;
-    }
+    if (!core_.rights->allows(Operation::write, topic.name(), will->key))
+        return drop("may no longer write " + core_.forbidden_write(topic.name(), message.topic));
     const bool has_topic = topic.need();
     if ((message.retain && !services.retained.need()) || !has_topic || !core_.follows_former_node())
         return core_.not_yet();

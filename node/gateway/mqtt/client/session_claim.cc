@@ -119,7 +119,8 @@ bool SessionClaim::may_be_provisional() {
 
 // A session that was made without a user has no owner once its client is gone.
 SessionClaim::Access SessionClaim::access_to(const SessionHeader& holder) {
-    if (request_ == nullptr || holder.user == request_->terms.user) return Access::inherits;
+    if (core_.services.owners.is_orphan(id_)) return Access::replaces;
+    if (request_ == nullptr || holder.user == request_->terms.user) return access_by_user_id();
     const bool is_offline = holder.kind == SessionHeader::Kind::offline;
     if (holder.user.empty()) return is_offline ? Access::inherits : Access::denied;
     if (is_offline) {
@@ -130,6 +131,17 @@ SessionClaim::Access SessionClaim::access_to(const SessionHeader& holder) {
     holder_rights_ = core_.services.rights.find(holder.user);
     if (!holder_rights_->is_known) return Access::pending;
     return holder_rights_->exists ? Access::denied : Access::replaces;
+}
+
+// The name fits. If the ids differ, either the session or the login is that of a removed user.
+SessionClaim::Access SessionClaim::access_by_user_id() {
+    const SessionRow* row = core_.services.table.state_row(id_);
+    if (row == nullptr || !is_stored_user(row->header().user)) return Access::inherits;
+    const SessionTerms terms = core_.services.table.state(id_).value_or(StoredSession()).terms;
+    if (request_ != nullptr && request_->terms.user_id == terms.user_id) return Access::inherits;
+    if (core_.services.owners.is_in_doubt(id_)) return Access::pending;
+    const bool is_same = request_ == nullptr || may_be_same_user(terms.user_id, request_->terms.user_id);
+    return is_same ? Access::inherits : Access::denied;
 }
 
 SessionClaim::Outcome SessionClaim::deny() {

@@ -57,6 +57,7 @@ class SessionClaim {
     bool awaits_unfenced_batches(const SessionHeader& holder);
     bool awaits_gathered_publishes(const SessionHeader& holder);
     Access access_to(const SessionHeader& holder);
+    Access access_by_user_id();
     Outcome deny();
     bool may_be_provisional();
 

@@ -39,7 +39,7 @@ struct SessionServices {
     LayoutMover layout{context, mesh, table, placement};
     PublishSources sources{context, table};
     SessionWriter writer{context, mesh, table, placement, sources, retained};
-    SessionOwners owners{context, table, rights};
+    SessionOwners owners{context, table};
     MqttFeeds feeds{context, mesh, names, table.tail()};
     LocalRelay relay{context, mesh, feeds, retained};
     SystemTopics figures;

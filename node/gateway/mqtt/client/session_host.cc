@@ -131,7 +131,7 @@ void SessionHost::reap() {
         if (sessions_.size() - by_connection_.size() >= kMaxReapedAtOnce) return;
         if (services_.writer.find(id) != nullptr) continue;
         if (rest_ms != 0) rest_ms = std::min(rest_ms, table.until_due_ms(id));
-        if (!is_due(id, rows.back().header(), *in_touch_since_ms)) continue;
+        if (!is_due(id, rows.back().header(), *in_touch_since_ms) || services_.owners.is_in_doubt(id)) continue;
         auto session = std::make_unique<ClientSession>(services_, static_cast<SessionOwner&>(*this), id);
         sessions_.emplace(session->number(), std::move(session));
     }
@@ -144,8 +144,7 @@ bool SessionHost::is_due(const std::string& id, const SessionHeader& holder, std
     const std::uint64_t grace_ms = is_own ? 0 : kReapGraceMs + kReapStaggerMs * services_.mesh.rank();
     const bool is_slot = id.starts_with(kSlotIdPrefix);
     if (is_slot && services_.shares.may_have_members(share_of_slot_id(id))) return false;
-    // A holder that has missed the user's removal would take the session for that of a later namesake.
-    const bool is_orphan = services_.owners.is_orphan(id, holder.user);
+    const bool is_orphan = services_.owners.is_orphan(id);
     if (holder.kind != SessionHeader::Kind::offline) {
         if (services_.sources.has_unstored(id)) return false;
         if (is_own || (is_orphan && holder.kind == SessionHeader::Kind::connected)) return true;
