@@ -16,13 +16,23 @@ namespace {
 constexpr std::chrono::milliseconds kWaitPoll{250};
 constexpr std::uint32_t kWaitRequestMs = 10'000;
 
+// A mesh that has grown copies the groups' offsets to its new nodes. Health counts that as no problem.
+bool awaits_copies_of_groups(Admin& admin, const ClusterHealthResponse& health, const ClusterInfoResponse& cluster) {
+    const auto cannot_move = [](const NodeInfo& node) { return node.version.starts_with("0.1."); };
+    if (std::ranges::any_of(cluster.nodes, cannot_move)) return false;
+    if (std::ranges::count(health.problems, "groups_on_one_node", &HealthProblem::kind) != 0) return true;
+    const auto groups = admin.describe_topic(std::string(kGroupsTopic));
+    const auto is_copying = [](const PartitionInfo& each) { return each.isr.size() < each.replicas.size(); };
+    return groups.ok() && std::ranges::any_of(groups->partitions, is_copying);
+}
+
 // Empty if the mesh is ready.
 Result<std::vector<HealthProblem>> obstacles(Admin& admin) {
-    auto health = admin.cluster_health();
+    const auto health = admin.cluster_health();
     if (!health.ok()) return health.status();
     const auto cluster = admin.cluster_info();
     if (!cluster.ok()) return cluster.status();
-    std::vector<HealthProblem> all = std::move(health->problems);
+    std::vector<HealthProblem> all = health->problems;
     std::erase_if(all, [](const HealthProblem& each) { return std::ranges::count(kKindsToWaitFor, each.kind) == 0; });
     if (!all.empty()) return all;
     // Health gives these some time before it reports them.
@@ -33,6 +43,8 @@ Result<std::vector<HealthProblem>> obstacles(Admin& admin) {
     }
     if (voters < cluster->voters || !cluster->next_voters.empty())
         all.push_back({"voters_changing", "mesh", "see `sedge cluster voters`"});
+    if (all.empty() && awaits_copies_of_groups(admin, *health, *cluster))
+        all.push_back({"copying_groups", std::string(kGroupsTopic), "see `sedge partition moves`"});
     return all;
 }
 

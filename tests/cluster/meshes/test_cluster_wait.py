@@ -30,6 +30,18 @@ def test_it_waits_for_a_node_and_its_replicas(new_node, ending):
     assert len(mesh.partition("t")["isr"]) == 3
 
 
+def test_it_waits_until_a_grown_mesh_has_copied_the_groups(new_node):
+    mesh = Mesh(new_node, 3)
+    sedge = Sedge(mesh.nodes[0].start())
+    write(mesh.nodes[0], "t", [b"71.5"])
+    sedge.run("consume", "t", "-g", "g", "-e")
+    for node in mesh.nodes[1:]:
+        node.start()
+    mesh.wait_together()
+    sedge.run("cluster", "wait")
+    assert len(mesh.partition("__groups")["isr"]) == 3
+
+
 def test_a_stalled_link_does_not_count(new_node):
     site, hub = new_node("site").start(), new_node("hub").start()
     create_link(site, "hub", hub, "--push", "t")
