@@ -85,6 +85,7 @@ class BackupRun {
 
     void mark_deleted(const std::string& name);
     void read_users();
+    void read_user_ids();
     void read_mqtt_rules();
     void read_zmq_entries();
     void read_site_expectations();
@@ -131,8 +132,12 @@ int BackupRun::run(const std::vector<TopicInfo>& topics) {
         read_site_expectations();
         read_link_sessions();
     }
+    if (wanted.contains(std::string(kMqttRetainedTopic))) manifest_.has_all_topics = arguments_.topics.empty();
+    const bool has_sessions = wanted.contains(std::string(kMqttSessionsTopic));
+    if (has_sessions) manifest_.user_ids.reset();  // older ones would disown the sessions of newer users
     for (int round = 0; round < kMaxBackupRounds && !wanted.empty(); ++round) wanted = copy_round(wanted);
     for (const auto& [name, id] : wanted) report_.problem("topic '" + name + "' kept changing while it was copied");
+    if (has_sessions && !report_.has_problems()) read_user_ids();
     save();
 
     Summary summary{"backed up", arguments_.directory};
@@ -167,6 +172,12 @@ void BackupRun::read_users() {
     } else {
         report_.problem("the users are not backed up", revocations.status());
     }
+}
+
+void BackupRun::read_user_ids() {
+    auto ids = mesh_.user_ids();
+    if (!ids.ok()) return report_.problem("the owners of the MQTT sessions are not backed up", ids.status());
+    manifest_.user_ids = std::move(ids).value();
 }
 
 void BackupRun::read_mqtt_rules() {

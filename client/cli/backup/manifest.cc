@@ -205,7 +205,9 @@ constexpr auto kFields<backup::Manifest> =
           always("invitations", &backup::Manifest::invitations).only_if(backup::has_invitations),
           optional("link_sessions", &backup::Manifest::link_sessions),
           optional("zmq_entries", &backup::Manifest::zmq_entries),
-          optional("site_expectations", &backup::Manifest::site_expectations)};
+          optional("site_expectations", &backup::Manifest::site_expectations),
+          optional("user_ids", &backup::Manifest::user_ids),
+          optional("has_all_topics", &backup::Manifest::has_all_topics)};
 
 }  // namespace sedge::codec
 

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -16,6 +17,7 @@
 #include "schema/revocations.h"
 #include "schema/sites.h"
 #include "schema/topics/topic_ancestors.h"
+#include "schema/user_id.h"
 #include "schema/zmq_entries.h"
 
 namespace sedge::cli::backup {
@@ -89,6 +91,8 @@ struct TopicCopy {
     std::uint64_t bytes() const;
 };
 
+using UserIds = std::map<std::string, UserId>;  // of all users, by name
+
 struct Manifest {
     std::string mesh_id;
     std::vector<TopicCopy> copies{};  // only grows; people and file names count them from 1
@@ -99,6 +103,8 @@ struct Manifest {
     std::map<std::string, LinkMemory> link_sessions{};  // of the links that pull from MQTT brokers, by name
     std::vector<ZmqDefinition> zmq_entries{};
     std::vector<SiteExpectation> site_expectations{};
+    std::optional<UserIds> user_ids{};  // as they were just after the MQTT sessions were copied
+    bool has_all_topics = false;        // of the run that has last copied the retained MQTT messages
     bool operator==(const Manifest&) const = default;
 };
 

@@ -114,18 +114,36 @@ Reply MeshCalls::fetch_batch(const PartitionAddress& to, Offset offset) {
     return fetch(to, offset, 1, kLongestRetryPauseMs);
 }
 
-Result<std::vector<UserInfo>> MeshCalls::users_with_passwords() {
-    std::vector<UserInfo> users;
+// Only the admin gets the passwords, and only from a node that knows all users.
+Result<ListUsersResponse> MeshCalls::list_users() {
+    ListUsersResponse all;
     for (bool has_more = true; has_more;) {
-        const std::string after = users.empty() ? std::string() : users.back().name;
-        Reply reply = call({}, ListUsersRequest{.after = after, .with_passwords = true});
+        const std::string after = all.users.empty() ? std::string() : all.users.back().name;
+        Reply reply = call({}, ListUsersRequest{.after = after, .with_passwords = true, .with_ids = true});
         if (reply.status.code == ErrorCode::unknown_api) break;
         if (!reply.status.ok()) return reply.status;
         auto& page = std::get<ListUsersResponse>(reply.body);
         has_more = page.more && !page.users.empty() && page.users.back().name > after;
-        std::ranges::move(page.users, std::back_inserter(users));
+        std::ranges::move(page.users, std::back_inserter(all.users));
+        std::ranges::copy(page.ids, std::back_inserter(all.ids));
     }
-    return users;
+    return all;
+}
+
+Result<std::vector<UserInfo>> MeshCalls::users_with_passwords() {
+    auto all = list_users();
+    if (!all.ok()) return all.status();
+    return std::move(all).value().users;
+}
+
+Result<std::optional<UserIds>> MeshCalls::user_ids() {
+    const auto all = list_users();
+    if (!all.ok() && all.status().code != ErrorCode::not_authorized) return all.status();
+    std::optional<UserIds> ids;
+    if (!all.ok() || all->ids.size() != all->users.size()) return ids;
+    ids.emplace();
+    for (std::size_t i = 0; i < all->ids.size(); ++i) ids->emplace(all->users[i].name, all->ids[i]);
+    return ids;
 }
 
 Result<std::vector<Revocation>> MeshCalls::revocations() {

@@ -6,6 +6,7 @@
 #include <mutex>
 #include <vector>
 
+#include "client/cli/backup/manifest.h"
 #include "client/cli/context.h"
 #include "client/net/connection.h"
 #include "schema/record_batch.h"
@@ -50,6 +51,8 @@ class MeshCalls final : private Connection::Worker {
     Result<InvitationsResponse> invitations();
     // Likewise the mesh's MQTT rules.
     Result<std::vector<MqttRule>> mqtt_rules();
+    // Absent if the node is too old to tell them, or the user is not the admin.
+    Result<std::optional<UserIds>> user_ids();
     // Reads the committed records from `position` to the partition's end, and moves `position` there.
     Status read_to_end(const PartitionAddress& to, Offset& position,
                        const std::function<void(const RecordView&)>& on_record);
@@ -62,6 +65,8 @@ class MeshCalls final : private Connection::Worker {
         std::shared_ptr<std::promise<Reply>> reply;
     };
 
+    // All pages as one.
+    Result<ListUsersResponse> list_users();
     // Routes are known only on the connection's thread.
     std::uint64_t work(std::uint64_t now_ms) override;
     Reply attempt(const PartitionAddress& to, const RequestBody& request, const SharedBytes& payload);

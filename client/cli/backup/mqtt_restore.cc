@@ -28,7 +28,7 @@ bool has_ended_with_topic(const Buffer& packed, const Manifest& manifest, const 
     if (!holder) return false;
     const auto last =
         std::ranges::find(manifest.copies.rbegin(), manifest.copies.rend(), holder->topic, &TopicCopy::name);
-    if (last == manifest.copies.rend()) return false;
+    if (last == manifest.copies.rend()) return manifest.has_all_topics;
     if (mqtt::tag_of(last->id) == holder->tag) return last->state == CopyState::deleted;
     return retained.finished_ms != 0 && last->finished_ms == retained.finished_ms;
 }
@@ -50,10 +50,11 @@ Status MqttRestore::restore_rules() {
     return {};
 }
 
-Status MqttRestore::restore_state(std::size_t copy, std::uint32_t replicas) {
+Status MqttRestore::restore_state(std::size_t copy, std::uint32_t replicas,
+                                  const std::set<std::string>& restored_users) {
     const PartitionAddress to{manifest_.copies[copy].name, {}};
     if (Status status = create_if_missing(to, replicas); !status.ok()) return status;
-    if (to.topic == kMqttSessionsTopic) return restore_sessions(copy, to);
+    if (to.topic == kMqttSessionsTopic) return restore_sessions(copy, to, restored_users);
     Messages messages;
     const Status status = read_retained(copy, false, messages);
     std::erase_if(messages, [&](const auto& each) {
@@ -111,20 +112,36 @@ Status MqttRestore::append(const PartitionAddress& to, BatchBuilder& batch, std:
     return mesh_.call(to, request, SharedBytes::take(batch.finish())).status;
 }
 
-Status MqttRestore::restore_sessions(std::size_t copy, const PartitionAddress& to) {
+Status MqttRestore::restore_sessions(std::size_t copy, const PartitionAddress& to,
+                                     const std::set<std::string>& restored_users) {
     SessionsRestore sessions(manifest_);
     Status status = read(copy, [&](const RecordView& record) { sessions.add(record); });
     SessionsRestore present(manifest_);
     Offset position;
     if (status.ok()) status = mesh_.read_to_end(to, position, [&](const RecordView& record) { present.add(record); });
-    kept_sessions_ = sessions.queues_outranked_by(present);
+    if (!status.ok()) return status;
+    const auto topic = admin_.describe_topic(to.topic);
+    const bool is_same_mesh = topic.ok() && topic->id == manifest_.copies[copy].id;
+    if (is_same_mesh) sessions.drop_wills();
+    // Another mesh has drawn other ids for the same users.
+    const Result<std::optional<UserIds>> users = is_same_mesh ? mesh_.user_ids() : std::optional<UserIds>();
+    if (!users.ok()) return users.status();
+
     const std::uint64_t backup_ms = manifest_.copies[copy].finished_ms;
     BatchBuilder batch;
-    sessions.for_each_record(backup_ms, [&](const std::string& key, const Buffer& value) {
-        if (status.ok() && batch.size_bytes() + value.size() > kMqttMergeBatchBytes)
+    const auto write = [&](const std::string& key, std::optional<ByteView> value) {
+        if (status.ok() && batch.size_bytes() + value.value_or(ByteView()).size() > kMqttMergeBatchBytes)
             status = append(to, batch, std::nullopt);
-        if (status.ok()) batch.add(backup_ms, as_bytes(key), ByteView(value));
-    });
+        if (status.ok()) batch.add(backup_ms, as_bytes(key), value);
+    };
+    if (manifest_.user_ids) orphans_ = sessions.drop_orphans(*manifest_.user_ids);
+    if (const std::optional<UserIds>& ids = *users) {
+        orphans_.merge(sessions.drop_orphans(*ids, restored_users));
+        for (const std::string& key : sessions.displace_orphans(present, *ids)) write(key, std::nullopt);
+    }
+    kept_sessions_ = sessions.queues_outranked_by(present);
+    sessions.for_each_record(backup_ms,
+                             [&](const std::string& key, const Buffer& value) { write(key, ByteView(value)); });
     return status.ok() ? append(to, batch, std::nullopt) : status;
 }
 

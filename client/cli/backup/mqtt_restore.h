@@ -21,11 +21,14 @@ class MqttRestore {
 
     Status restore_rules();
     // Requires is_mqtt_state(), and that the topics of the messages are restored. `replicas` is for a missing topic.
-    Status restore_state(std::size_t copy, std::uint32_t replicas);
+    // `restored_users` get their sessions back even if this mesh has removed them.
+    Status restore_state(std::size_t copy, std::uint32_t replicas, const std::set<std::string>& restored_users);
     // For a restore of some topics: the retained messages whose records they have.
     Status restore_retained_of(const std::vector<std::size_t>& copies, std::uint32_t replicas);
     // The clients and shares that restore_state() has left as the mesh had them, so that they miss the backup's queue.
     const std::set<std::string>& kept_sessions() const { return kept_sessions_; }
+    // The clients that restore_state() has left out, because their users are removed.
+    const std::set<std::string>& orphans() const { return orphans_; }
 
   private:
     using Messages = std::map<std::string, Buffer, std::less<>>;
@@ -34,7 +37,7 @@ class MqttRestore {
     Status read_retained(std::size_t copy, bool with_ended, Messages& messages) const;
     Status read(std::size_t copy, const std::function<void(const RecordView&)>& on_record) const;
     Status append(const PartitionAddress& to, BatchBuilder& batch, std::optional<Offset> at);
-    Status restore_sessions(std::size_t copy, const PartitionAddress& to);
+    Status restore_sessions(std::size_t copy, const PartitionAddress& to, const std::set<std::string>& restored_users);
     Status restore_retained(Messages messages, const PartitionAddress& to);
     // The value of kStoredInHeader for the mesh's topic of this name; empty if it has none.
     const std::string& place_in(std::string_view topic);
@@ -46,7 +49,7 @@ class MqttRestore {
     Admin& admin_;
     MeshCalls& mesh_;
     std::map<std::string, std::string, std::less<>> places_;  // by topic; see kStoredInHeader
-    std::set<std::string> kept_sessions_;
+    std::set<std::string> kept_sessions_, orphans_;
 };
 
 }  // namespace sedge::cli::backup

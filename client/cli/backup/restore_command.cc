@@ -264,9 +264,15 @@ void RestoreRun::restore_mqtt(bool with_rules) {
     MqttRestore mqtt(directory_, manifest_, admin_, mesh_);
     if (const Status status = with_rules ? mqtt.restore_rules() : Status{}; !status.ok())
         return report_.problem("the MQTT rules are not restored", status);
+    std::set<std::string> users;
+    for (const UserInfo& user : plan_.users) users.insert(user.name);
     for (const TopicPlan& topic : plan_.mqtt_state) {
-        const Status status = mqtt.restore_state(topic.copy, topic.replicas);
+        const Status status = mqtt.restore_state(topic.copy, topic.replicas, users);
         if (!status.ok()) report_.problem("topic '" + manifest_.copies[topic.copy].name + "' is not restored", status);
+    }
+    if (const std::set<std::string>& orphans = mqtt.orphans(); !orphans.empty()) {
+        report_.note("the sessions of removed users are left out: " + counted(orphans.size(), "MQTT client") +
+                     ", such as '" + printable(excerpt(*orphans.begin())) + "'");
     }
     const std::set<std::string>& kept = mqtt.kept_sessions();
     if (kept.empty()) return;

@@ -1,6 +1,20 @@
 #include "client/cli/backup/sessions_restore.h"
 
 namespace sedge::cli::backup {
+namespace {
+
+// False for a session without a user id, which goes by the name.
+bool is_of_removed_user(const mqtt::SessionTerms& terms, const UserIds& users) {
+    if (terms.user_id == kUnknownUserId) return false;
+    const auto found = users.find(terms.user);
+    return found == users.end() || !may_be_same_user(terms.user_id, found->second);
+}
+
+std::string client_or_share_of(const std::string& id) {
+    return id.substr(id.find('/', id.starts_with(mqtt::kSlotIdPrefix) ? mqtt::kSlotIdPrefix.size() : 0) + 1);
+}
+
+}  // namespace
 
 void SessionsRestore::add(const RecordView& record) {
     const auto key = mqtt::decode_session_key(as_text(record.key.value_or(ByteView())));
@@ -13,13 +27,42 @@ void SessionsRestore::add(const RecordView& record) {
     }
 }
 
+std::set<std::string> SessionsRestore::drop_orphans(const UserIds& users, const std::set<std::string>& restored) {
+    std::set<std::string> names;
+    for (auto next = rows_.sessions().begin(); next != rows_.sessions().end();) {
+        const std::string id = (next++)->first;
+        const auto state = rows_.state(id);
+        if (!state || restored.contains(state->terms.user) || !is_of_removed_user(state->terms, users)) continue;
+        names.insert(client_or_share_of(id));
+        rows_.erase(id);
+    }
+    return names;
+}
+
+std::vector<std::string> SessionsRestore::displace_orphans(SessionsRestore& present, const UserIds& users) const {
+    std::vector<std::string> keys;
+    for (const auto& [id, rows] : rows_.sessions()) {
+        const auto own = rows_.state(id);
+        const auto other = present.rows_.state(id);
+        // A late list of users may lack the user of any other session.
+        if (!own || !other || own->terms.user_id != other->terms.user_id) continue;
+        if (!is_of_removed_user(other->terms, users)) continue;
+        for (const mqtt::SessionRow& row : present.rows_.rows(id)) {
+            if (!row.value.empty()) keys.push_back(mqtt::encode_session_key({id, row.ballot}));
+            if (!row.delta.empty()) keys.push_back(mqtt::encode_session_key({id, row.ballot, true}));
+        }
+        present.rows_.erase(id);
+    }
+    return keys;
+}
+
 std::set<std::string> SessionsRestore::queues_outranked_by(const SessionsRestore& present) const {
     std::set<std::string> names;
     for (const auto& [id, rows] : rows_.sessions()) {
         const mqtt::SessionRow* newer = present.rows_.state_row(id);
         if (newer == nullptr || newer->ballot == mqtt::SessionBallot()) continue;
         if (rows_.state(id).value_or(mqtt::StoredSession()).delivery.cursors.empty()) continue;
-        names.insert(id.substr(id.find('/', id.starts_with(mqtt::kSlotIdPrefix) ? mqtt::kSlotIdPrefix.size() : 0) + 1));
+        names.insert(client_or_share_of(id));
     }
     return names;
 }
@@ -31,6 +74,7 @@ void SessionsRestore::for_each_record(std::uint64_t backup_ms, const OnRecord& o
         auto state = rows_.state(id);
         if (!state) continue;
         state->terms.user_id = kUnknownUserId;  // the restored user gets a new one
+        if (!has_wills_) state->terms.will.clear();
         for (mqtt::TopicOffsets& cursor : state->delivery.cursors) seams_.translate(cursor);
         const mqtt::SessionHeader header = rows_.state_row(id)->header();
         on_record(mqtt::encode_session_key({id, {}}),

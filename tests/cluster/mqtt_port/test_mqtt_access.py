@@ -169,36 +169,6 @@ def test_a_new_user_does_not_inherit_the_sessions_of_its_name(secured):
             Sedge(secured).run("user", "remove", name)
 
 
-def has_session(node, user):
-    device = Wire(node).send(wire.connect(user, persistent=True, login=(user, PASSWORD)))
-    flags, reason = device.expect(wire.CONNACK)[:2]
-    device.close()
-    assert reason == 0
-    return bool(flags)
-
-
-def test_a_session_stays_with_its_user_while_no_node_serves_mqtt_and_through_a_restore(new_node, keys, tmp_path):
-    node = new_node("old", keys=keys)
-    without_mqtt = list(node.options)
-    with_mqtt(node).start()
-    for user in ("kept", "replaced"):
-        add_user(node, user)
-        assert not has_session(node, user)
-    node.stop()
-    with_port, node.options = node.options, without_mqtt
-    Sedge(node.start()).run("user", "remove", "replaced")
-    add_user(node, "replaced")
-    node.stop()
-    node.options = with_port
-    node.start()
-    assert [has_session(node, user) for user in ("kept", "replaced")] == [True, False]
-
-    Sedge(node).run("backup", tmp_path / "backup")
-    restored = with_mqtt(new_node("new", keys=keys)).start()
-    Sedge(restored).run("restore", tmp_path / "backup")
-    assert all(has_session(restored, user) for user in ("kept", "replaced"))
-
-
 def test_byte_quotas_slow_a_user_down_and_lose_nothing(secured, certificates):
     add_user(secured, "slow", "--max-bytes-in", "100KB", "--max-bytes-out", "50KB")
     client, payload = log_in(secured, "slow", certificates.client()), bytes(range(256)) * 500

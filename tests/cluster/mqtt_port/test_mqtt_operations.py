@@ -134,6 +134,19 @@ def test_an_absent_subscriber_keeps_its_queue_through_a_new_rule_and_a_restore(n
     assert got == [f"{number} {when}" for number in range(3) for when in ("before", "after")]
 
 
+def test_a_restore_into_the_same_mesh_revives_no_will(new_node, tmp_path):
+    node = with_mqtt(new_node()).start()
+    sensor = Wire(node).connected("sensor", persistent=True, will="status")
+    Sedge(node).run("backup", tmp_path / "backup")
+    sensor.close()
+    Wire(node).connected("sensor").close()  # ends the session, behind its will
+    wait_until(lambda: clients(node)["sensor"]["state"] == "departed", "the session ends")
+    Sedge(node).run("restore", tmp_path / "backup", "--skip-occupied")
+    again = Wire(node).send(wire.connect("sensor", persistent=True))
+    assert again.expect(wire.CONNACK)[0] == 1  # a will precedes the next connection
+    assert stored(node) == [("status", "gone")]
+
+
 def test_health_notes_a_queue_that_went_with_its_topic(new_node):
     node = with_mqtt(new_node()).start()
     panel, sensor = absent_subscriber(node, "door"), Device().connect(node)

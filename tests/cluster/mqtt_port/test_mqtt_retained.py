@@ -220,7 +220,8 @@ def test_a_backup_keeps_the_retained_messages_of_a_deleted_topic(new_node, tmp_p
     assert listed(sedge) == {"a": "1"}
 
 
-def test_a_restore_revives_no_message_of_an_earlier_topic_of_the_name(new_node, tmp_path):
+@pytest.mark.parametrize("is_created_again", [True, False])
+def test_a_restore_revives_no_message_of_a_deleted_topic(new_node, tmp_path, is_created_again):
     node = new_node("old")
     without_mqtt = list(node.options)
     mosquitto("pub", with_mqtt(node).start(), "-q", "1", "-r", "-t", "a", "-m", "1")
@@ -228,7 +229,8 @@ def test_a_restore_revives_no_message_of_an_earlier_topic_of_the_name(new_node, 
     node.options = without_mqtt  # so that nobody deletes the message
     sedge = Sedge(node.start())
     sedge.run("topic", "delete", "mqtt")
-    sedge.run("topic", "create", "mqtt")
+    if is_created_again:
+        sedge.run("topic", "create", "mqtt")
     sedge.run("backup", tmp_path / "backup")
     restored = Sedge(with_mqtt(new_node("new")).start())
     restored.run("restore", tmp_path / "backup")
