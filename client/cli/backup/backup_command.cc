@@ -134,7 +134,7 @@ int BackupRun::run(const std::vector<TopicInfo>& topics) {
     }
     if (wanted.contains(std::string(kMqttRetainedTopic))) manifest_.has_all_topics = arguments_.topics.empty();
     const bool has_sessions = wanted.contains(std::string(kMqttSessionsTopic));
-    if (has_sessions) manifest_.user_ids.reset();  // older ones would disown the sessions of newer users
+    if (has_sessions) manifest_.latest_user_ids.reset();  // older ones would disown the sessions of newer users
     for (int round = 0; round < kMaxBackupRounds && !wanted.empty(); ++round) wanted = copy_round(wanted);
     for (const auto& [name, id] : wanted) report_.problem("topic '" + name + "' kept changing while it was copied");
     if (has_sessions && !report_.has_problems()) read_user_ids();
@@ -161,11 +161,12 @@ void BackupRun::mark_deleted(const std::string& name) {
 void BackupRun::read_users() {
     // In this order, a site that enrols meanwhile is not taken for a removed one.
     auto invited = mesh_.invitations();
-    auto users = invited.ok() ? mesh_.users_with_passwords() : invited.status();
+    auto users = invited.ok() ? mesh_.list_users() : invited.status();
     auto revocations = users.ok() ? mesh_.revocations() : users.status();
     if (revocations.ok()) {
         manifest_.invitations = std::move(invited).value().invitations;
-        manifest_.users = std::move(users).value();
+        manifest_.user_ids = manifest_.latest_user_ids = ids_in(*users);
+        manifest_.users = std::move(users).value().users;
         manifest_.revocations = std::move(revocations).value();
     } else if (revocations.status().code == ErrorCode::not_authorized) {
         report_.problem("the users are not backed up, because that needs the admin's key; --no-users leaves them out");
@@ -177,7 +178,7 @@ void BackupRun::read_users() {
 void BackupRun::read_user_ids() {
     auto ids = mesh_.user_ids();
     if (!ids.ok()) return report_.problem("the owners of the MQTT sessions are not backed up", ids.status());
-    manifest_.user_ids = std::move(ids).value();
+    manifest_.latest_user_ids = std::move(ids).value();
 }
 
 void BackupRun::read_mqtt_rules() {

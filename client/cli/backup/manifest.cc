@@ -207,6 +207,7 @@ constexpr auto kFields<backup::Manifest> =
           optional("zmq_entries", &backup::Manifest::zmq_entries),
           optional("site_expectations", &backup::Manifest::site_expectations),
           optional("user_ids", &backup::Manifest::user_ids),
+          optional("latest_user_ids", &backup::Manifest::latest_user_ids),
           optional("has_all_topics", &backup::Manifest::has_all_topics)};
 
 }  // namespace sedge::codec

@@ -103,8 +103,9 @@ struct Manifest {
     std::map<std::string, LinkMemory> link_sessions{};  // of the links that pull from MQTT brokers, by name
     std::vector<ZmqDefinition> zmq_entries{};
     std::vector<SiteExpectation> site_expectations{};
-    std::optional<UserIds> user_ids{};  // as they were just after the MQTT sessions were copied
-    bool has_all_topics = false;        // of the run that has last copied the retained MQTT messages
+    std::optional<UserIds> user_ids{};         // of `users`
+    std::optional<UserIds> latest_user_ids{};  // of the mesh, at some time after the MQTT sessions were copied
+    bool has_all_topics = false;               // of the run that has last copied the retained MQTT messages
     bool operator==(const Manifest&) const = default;
 };
 

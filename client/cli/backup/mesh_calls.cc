@@ -138,11 +138,15 @@ Result<std::vector<UserInfo>> MeshCalls::users_with_passwords() {
 
 Result<std::optional<UserIds>> MeshCalls::user_ids() {
     const auto all = list_users();
-    if (!all.ok() && all.status().code != ErrorCode::not_authorized) return all.status();
-    std::optional<UserIds> ids;
-    if (!all.ok() || all->ids.size() != all->users.size()) return ids;
-    ids.emplace();
-    for (std::size_t i = 0; i < all->ids.size(); ++i) ids->emplace(all->users[i].name, all->ids[i]);
+    if (all.ok()) return ids_in(*all);
+    if (all.status().code == ErrorCode::not_authorized) return std::optional<UserIds>();
+    return all.status();
+}
+
+std::optional<UserIds> ids_in(const ListUsersResponse& list) {
+    if (list.ids.size() != list.users.size()) return std::nullopt;
+    UserIds ids;
+    for (std::size_t i = 0; i < list.ids.size(); ++i) ids.emplace(list.users[i].name, list.ids[i]);
     return ids;
 }
 

@@ -45,6 +45,8 @@ class MeshCalls final : private Connection::Worker {
     Reply fetch_batch(const PartitionAddress& to, Offset offset);
     // All users, with their password verifiers. A node that is too old to have users has none.
     Result<std::vector<UserInfo>> users_with_passwords();
+    // The same with their ids.
+    Result<ListUsersResponse> list_users();
     // Likewise the revocations of client certificates.
     Result<std::vector<Revocation>> revocations();
     // Likewise the invitations.
@@ -65,8 +67,6 @@ class MeshCalls final : private Connection::Worker {
         std::shared_ptr<std::promise<Reply>> reply;
     };
 
-    // All pages as one.
-    Result<ListUsersResponse> list_users();
     // Routes are known only on the connection's thread.
     std::uint64_t work(std::uint64_t now_ms) override;
     Reply attempt(const PartitionAddress& to, const RequestBody& request, const SharedBytes& payload);
@@ -76,6 +76,9 @@ class MeshCalls final : private Connection::Worker {
     std::vector<Attempt> queued_;
     Connection connection_;  // last, because its thread uses the members above
 };
+
+// Absent if the node is too old to tell them.
+std::optional<UserIds> ids_in(const ListUsersResponse& list);
 
 // The offset in an error response at which reading can go on.
 std::optional<Offset> next_offset_of(const Reply& reply);

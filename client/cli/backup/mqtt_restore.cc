@@ -51,7 +51,7 @@ Status MqttRestore::restore_rules() {
 }
 
 Status MqttRestore::restore_state(std::size_t copy, std::uint32_t replicas,
-                                  const std::set<std::string>& restored_users) {
+                                  const std::vector<UserInfo>& restored_users) {
     const PartitionAddress to{manifest_.copies[copy].name, {}};
     if (Status status = create_if_missing(to, replicas); !status.ok()) return status;
     if (to.topic == kMqttSessionsTopic) return restore_sessions(copy, to, restored_users);
@@ -81,11 +81,15 @@ Status MqttRestore::restore_retained_of(const std::vector<std::size_t>& copies, 
     return status.ok() ? restore_retained(std::move(messages), to) : status;
 }
 
+// A node may have died since the plan. These topics gain their missing replicas by themselves.
 Status MqttRestore::create_if_missing(const PartitionAddress& to, std::uint32_t replicas) {
     if (admin_.describe_topic(to.topic).ok()) return {};
-    const auto made =
-        admin_.create_topic({to.topic, 1, replicas, {kMqttTopicSettings.begin(), kMqttTopicSettings.end()}});
-    return made.ok() || made.status().code == ErrorCode::topic_exists ? Status{} : made.status();
+    for (;; --replicas) {
+        const auto made =
+            admin_.create_topic({to.topic, 1, replicas, {kMqttTopicSettings.begin(), kMqttTopicSettings.end()}});
+        if (made.ok() || made.status().code == ErrorCode::topic_exists) return {};
+        if (made.status().code != ErrorCode::invalid_config || replicas <= 1) return made.status();
+    }
 }
 
 Status MqttRestore::read(std::size_t copy, const std::function<void(const RecordView&)>& on_record) const {
@@ -113,7 +117,7 @@ Status MqttRestore::append(const PartitionAddress& to, BatchBuilder& batch, std:
 }
 
 Status MqttRestore::restore_sessions(std::size_t copy, const PartitionAddress& to,
-                                     const std::set<std::string>& restored_users) {
+                                     const std::vector<UserInfo>& restored_users) {
     SessionsRestore sessions(manifest_);
     Status status = read(copy, [&](const RecordView& record) { sessions.add(record); });
     SessionsRestore present(manifest_);
@@ -121,11 +125,13 @@ Status MqttRestore::restore_sessions(std::size_t copy, const PartitionAddress& t
     if (status.ok()) status = mesh_.read_to_end(to, position, [&](const RecordView& record) { present.add(record); });
     if (!status.ok()) return status;
     const auto topic = admin_.describe_topic(to.topic);
-    const bool is_same_mesh = topic.ok() && topic->id == manifest_.copies[copy].id;
-    if (is_same_mesh) sessions.drop_wills();
-    // Another mesh has drawn other ids for the same users.
-    const Result<std::optional<UserIds>> users = is_same_mesh ? mesh_.user_ids() : std::optional<UserIds>();
+    const bool is_own_mesh = topic.ok() && topic->id == manifest_.copies[copy].id;
+    const auto users = users_of_sessions(restored_users, is_own_mesh);
     if (!users.ok()) return users.status();
+    orphans_ = sessions.clients_with(SessionUsers::Verdict::other, *users);
+    matched_by_name_ = sessions.clients_with(SessionUsers::Verdict::only_name_known, *users);
+    sessions.drop_orphans(*users);
+    sessions.drop_wills(present, is_own_mesh);
 
     const std::uint64_t backup_ms = manifest_.copies[copy].finished_ms;
     BatchBuilder batch;
@@ -134,15 +140,24 @@ Status MqttRestore::restore_sessions(std::size_t copy, const PartitionAddress& t
             status = append(to, batch, std::nullopt);
         if (status.ok()) batch.add(backup_ms, as_bytes(key), value);
     };
-    if (manifest_.user_ids) orphans_ = sessions.drop_orphans(*manifest_.user_ids);
-    if (const std::optional<UserIds>& ids = *users) {
-        orphans_.merge(sessions.drop_orphans(*ids, restored_users));
+    if (const std::optional<UserIds>& ids = users->of_mesh) {
         for (const std::string& key : sessions.displace_orphans(present, *ids)) write(key, std::nullopt);
     }
     kept_sessions_ = sessions.queues_outranked_by(present);
     sessions.for_each_record(backup_ms,
                              [&](const std::string& key, const Buffer& value) { write(key, ByteView(value)); });
     return status.ok() ? append(to, batch, std::nullopt) : status;
+}
+
+Result<SessionUsers> MqttRestore::users_of_sessions(const std::vector<UserInfo>& restored, bool is_own_mesh) {
+    SessionUsers users{.of_backup = manifest_.latest_user_ids};
+    UserIds saved = manifest_.user_ids.value_or(UserIds());
+    for (const UserInfo& user : restored) users.restored.insert(*saved.emplace(user.name, kUnnumberedUser).first);
+    if (!is_own_mesh) return users;
+    auto present = mesh_.user_ids();
+    if (!present.ok()) return present.status();
+    users.of_mesh = std::move(present).value();
+    return users;
 }
 
 // A message ends with the topic that it names, and the restore has given that another id.

@@ -9,6 +9,7 @@
 
 #include "client/cli/backup/directory.h"
 #include "client/cli/backup/mesh_calls.h"
+#include "client/cli/backup/session_users.h"
 
 namespace sedge::cli::backup {
 
@@ -21,14 +22,15 @@ class MqttRestore {
 
     Status restore_rules();
     // Requires is_mqtt_state(), and that the topics of the messages are restored. `replicas` is for a missing topic.
-    // `restored_users` get their sessions back even if this mesh has removed them.
-    Status restore_state(std::size_t copy, std::uint32_t replicas, const std::set<std::string>& restored_users);
+    Status restore_state(std::size_t copy, std::uint32_t replicas, const std::vector<UserInfo>& restored_users);
     // For a restore of some topics: the retained messages whose records they have.
     Status restore_retained_of(const std::vector<std::size_t>& copies, std::uint32_t replicas);
     // The clients and shares that restore_state() has left as the mesh had them, so that they miss the backup's queue.
     const std::set<std::string>& kept_sessions() const { return kept_sessions_; }
-    // The clients that restore_state() has left out, because their users are removed.
+    // The clients that restore_state() has left out, because their users are not in the mesh.
     const std::set<std::string>& orphans() const { return orphans_; }
+    // The clients whose sessions go to whichever user has the name.
+    const std::set<std::string>& matched_by_name() const { return matched_by_name_; }
 
   private:
     using Messages = std::map<std::string, Buffer, std::less<>>;
@@ -37,7 +39,8 @@ class MqttRestore {
     Status read_retained(std::size_t copy, bool with_ended, Messages& messages) const;
     Status read(std::size_t copy, const std::function<void(const RecordView&)>& on_record) const;
     Status append(const PartitionAddress& to, BatchBuilder& batch, std::optional<Offset> at);
-    Status restore_sessions(std::size_t copy, const PartitionAddress& to, const std::set<std::string>& restored_users);
+    Status restore_sessions(std::size_t copy, const PartitionAddress& to, const std::vector<UserInfo>& restored_users);
+    Result<SessionUsers> users_of_sessions(const std::vector<UserInfo>& restored, bool is_own_mesh);
     Status restore_retained(Messages messages, const PartitionAddress& to);
     // The value of kStoredInHeader for the mesh's topic of this name; empty if it has none.
     const std::string& place_in(std::string_view topic);
@@ -49,7 +52,7 @@ class MqttRestore {
     Admin& admin_;
     MeshCalls& mesh_;
     std::map<std::string, std::string, std::less<>> places_;  // by topic; see kStoredInHeader
-    std::set<std::string> kept_sessions_, orphans_;
+    std::set<std::string> kept_sessions_, orphans_, matched_by_name_;
 };
 
 }  // namespace sedge::cli::backup

@@ -264,21 +264,21 @@ void RestoreRun::restore_mqtt(bool with_rules) {
     MqttRestore mqtt(directory_, manifest_, admin_, mesh_);
     if (const Status status = with_rules ? mqtt.restore_rules() : Status{}; !status.ok())
         return report_.problem("the MQTT rules are not restored", status);
-    std::set<std::string> users;
-    for (const UserInfo& user : plan_.users) users.insert(user.name);
     for (const TopicPlan& topic : plan_.mqtt_state) {
-        const Status status = mqtt.restore_state(topic.copy, topic.replicas, users);
+        const Status status = mqtt.restore_state(topic.copy, topic.replicas, plan_.users);
         if (!status.ok()) report_.problem("topic '" + manifest_.copies[topic.copy].name + "' is not restored", status);
     }
-    if (const std::set<std::string>& orphans = mqtt.orphans(); !orphans.empty()) {
-        report_.note("the sessions of removed users are left out: " + counted(orphans.size(), "MQTT client") +
-                     ", such as '" + printable(excerpt(*orphans.begin())) + "'");
-    }
-    const std::set<std::string>& kept = mqtt.kept_sessions();
-    if (kept.empty()) return;
-    report_.note("this mesh keeps its own state of " + counted(kept.size(), "MQTT subscriber") + ", such as '" +
-                 printable(excerpt(*kept.begin())) +
-                 "'. Those miss the messages that the backup had queued for them; `sedge consume` shows the records");
+    const auto note = [this](const char* before, const std::set<std::string>& names, const char* noun,
+                             const char* after) {
+        if (names.empty()) return;
+        report_.note(before + counted(names.size(), noun) + ", such as '" + printable(excerpt(*names.begin())) + "'" +
+                     after);
+    };
+    note("the restore leaves out ", mqtt.orphans(), "MQTT session", ", since their users were removed or added again");
+    note("this mesh's users of the same names get ", mqtt.matched_by_name(), "MQTT session",
+         ". `sedge mqtt client delete` ends a session");
+    note("this mesh keeps its own state of ", mqtt.kept_sessions(), "MQTT subscriber",
+         ". Those miss the messages that only the backup had queued for them; `sedge consume` shows the records");
 }
 
 // A user who may restore the topics need not be allowed this.

@@ -1,14 +1,9 @@
 #include "client/cli/backup/sessions_restore.h"
 
+#include "schema/mqtt/visit_record.h"
+
 namespace sedge::cli::backup {
 namespace {
-
-// False for a session without a user id, which goes by the name.
-bool is_of_removed_user(const mqtt::SessionTerms& terms, const UserIds& users) {
-    if (terms.user_id == kUnknownUserId) return false;
-    const auto found = users.find(terms.user);
-    return found == users.end() || !may_be_same_user(terms.user_id, found->second);
-}
 
 std::string client_or_share_of(const std::string& id) {
     return id.substr(id.find('/', id.starts_with(mqtt::kSlotIdPrefix) ? mqtt::kSlotIdPrefix.size() : 0) + 1);
@@ -17,7 +12,10 @@ std::string client_or_share_of(const std::string& id) {
 }  // namespace
 
 void SessionsRestore::add(const RecordView& record) {
-    const auto key = mqtt::decode_session_key(as_text(record.key.value_or(ByteView())));
+    const std::string_view text = as_text(record.key.value_or(ByteView()));
+    if (const auto visit = mqtt::decode_visit_key(text))
+        visitors_.insert(std::string(mqtt::kClientIdPrefix).append(visit->client_id));
+    const auto key = mqtt::decode_session_key(text);
     if (!key) return;
     const bool is_seam = key->id.starts_with(mqtt::kSeamIdPrefix);
     if (is_seam || key->id == mqtt::kLayoutId) {
@@ -27,16 +25,27 @@ void SessionsRestore::add(const RecordView& record) {
     }
 }
 
-std::set<std::string> SessionsRestore::drop_orphans(const UserIds& users, const std::set<std::string>& restored) {
+std::set<std::string> SessionsRestore::clients_with(SessionUsers::Verdict verdict, const SessionUsers& users) const {
     std::set<std::string> names;
+    for (const auto& [id, rows] : rows_.sessions()) {
+        const auto state = rows_.state(id);
+        if (state && users.judge(state->terms) == verdict) names.insert(client_or_share_of(id));
+    }
+    return names;
+}
+
+void SessionsRestore::drop_orphans(const SessionUsers& users) {
     for (auto next = rows_.sessions().begin(); next != rows_.sessions().end();) {
         const std::string id = (next++)->first;
         const auto state = rows_.state(id);
-        if (!state || restored.contains(state->terms.user) || !is_of_removed_user(state->terms, users)) continue;
-        names.insert(client_or_share_of(id));
-        rows_.erase(id);
+        if (state && users.judge(state->terms) == SessionUsers::Verdict::other) rows_.erase(id);
     }
-    return names;
+}
+
+void SessionsRestore::drop_wills(const SessionsRestore& present, bool is_own_mesh) {
+    for (const auto& [id, rows] : rows_.sessions()) {
+        if (is_own_mesh || present.visitors_.contains(id)) without_will_.insert(id);
+    }
 }
 
 std::vector<std::string> SessionsRestore::displace_orphans(SessionsRestore& present, const UserIds& users) const {
@@ -46,7 +55,7 @@ std::vector<std::string> SessionsRestore::displace_orphans(SessionsRestore& pres
         const auto other = present.rows_.state(id);
         // A late list of users may lack the user of any other session.
         if (!own || !other || own->terms.user_id != other->terms.user_id) continue;
-        if (!is_of_removed_user(other->terms, users)) continue;
+        if (!lacks_user_of(users, other->terms)) continue;
         for (const mqtt::SessionRow& row : present.rows_.rows(id)) {
             if (!row.value.empty()) keys.push_back(mqtt::encode_session_key({id, row.ballot}));
             if (!row.delta.empty()) keys.push_back(mqtt::encode_session_key({id, row.ballot, true}));
@@ -74,7 +83,10 @@ void SessionsRestore::for_each_record(std::uint64_t backup_ms, const OnRecord& o
         auto state = rows_.state(id);
         if (!state) continue;
         state->terms.user_id = kUnknownUserId;  // the restored user gets a new one
-        if (!has_wills_) state->terms.will.clear();
+        if (without_will_.contains(id)) {
+            if (id.starts_with(mqtt::kClientIdPrefix) && state->terms.expiry_s == 0) continue;  // nothing is left of it
+            state->terms.will.clear();
+        }
         for (mqtt::TopicOffsets& cursor : state->delivery.cursors) seams_.translate(cursor);
         const mqtt::SessionHeader header = rows_.state_row(id)->header();
         on_record(mqtt::encode_session_key({id, {}}),

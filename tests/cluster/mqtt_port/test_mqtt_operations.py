@@ -147,6 +147,19 @@ def test_a_restore_into_the_same_mesh_revives_no_will(new_node, tmp_path):
     assert stored(node) == [("status", "gone")]
 
 
+def test_a_restore_brings_no_will_of_a_device_that_the_new_mesh_has_seen(new_node, tmp_path):
+    old, new = (with_mqtt(new_node(name)).start() for name in ("old", "new"))
+    devices = [Wire(old).connected(name, will=name) for name in ("seen", "unseen")]
+    Sedge(old).run("backup", tmp_path / "backup")
+    Wire(new).connected("seen").close()
+    wait_until(lambda: clients(new)["seen"]["state"] == "departed", "the session ends")
+    Sedge(new).run("restore", tmp_path / "backup")
+    assert clients(new)["seen"]["state"] == "departed"
+    for name in ("seen", "unseen"):
+        devices.append(Wire(new).connected(name))  # a will precedes the next connection
+    assert stored(new) == [("unseen", "gone")]
+
+
 def test_health_notes_a_queue_that_went_with_its_topic(new_node):
     node = with_mqtt(new_node()).start()
     panel, sensor = absent_subscriber(node, "door"), Device().connect(node)

@@ -61,7 +61,7 @@ def test_a_namesake_gets_no_session_here_or_from_a_later_backup(node, new_node, 
     assert sessions(open_port(node)) == [True, False]
 
     other = with_mqtt(new_node("new", keys=keys)).start()
-    assert b"removed users are left out: 1 MQTT client, such as 'replaced'" in restore(other, tmp_path / "backup")
+    assert b"leaves out 1 MQTT session, such as 'replaced'" in restore(other, tmp_path / "backup")
     assert sessions(other) == [True, False]
 
 
@@ -75,7 +75,7 @@ def test_a_namesake_gets_no_session_from_an_earlier_backup(node, tmp_path):
 def test_a_restored_user_gets_its_session_back_before_a_node_has_ended_the_old_one(node, tmp_path):
     Sedge(node).run("backup", tmp_path / "backup")
     Sedge(node).run("user", "remove", "replaced")
-    assert b"left out" not in restore(node, tmp_path / "backup")
+    assert b"MQTT session" not in restore(node, tmp_path / "backup")
     assert sessions(open_port(node)) == [True, True]
 
 
@@ -84,5 +84,17 @@ def test_in_another_mesh_the_users_of_the_same_names_get_the_sessions(node, new_
     other = with_mqtt(new_node("new", keys=keys)).start()
     for user in USERS:
         add_user(other, user)
-    restore(other, tmp_path / "backup", "--no-users")
+    assert b"the same names get 2 MQTT sessions" in restore(other, tmp_path / "backup", "--no-users")
     assert sessions(other) == [True, True]
+
+
+@pytest.mark.parametrize("options", [["--topic", "plant", "--users"], ["--no-users"]])
+def test_users_and_sessions_from_different_runs_are_not_matched_by_name(node, new_node, keys, tmp_path, options):
+    Sedge(node).run("topic", "create", "plant")
+    Sedge(node).run("backup", tmp_path / "backup")
+    replace_user(node)
+    assert sessions(open_port(node)) == [True, False]
+    Sedge(node).run("backup", tmp_path / "backup", *options)
+    other = with_mqtt(new_node("new", keys=keys)).start()
+    assert b"such as 'replaced'" in restore(other, tmp_path / "backup")
+    assert sessions(other) == [True, False]
