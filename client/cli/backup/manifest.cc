@@ -10,6 +10,7 @@
 #include "schema/codec/site_messages.h"
 #include "schema/codec/user_messages.h"
 #include "schema/codec/zmq_messages.h"
+#include "schema/topics/mqtt_topics.h"
 #include "schema/util/little_endian.h"
 #include "schema/util/quantity.h"
 #include "schema/util/utf8.h"
@@ -36,8 +37,14 @@ bool needs_format_3(const UserInfo& user) {
            std::ranges::count(user.password, ScramMechanism::mosquitto, &ScramVerifier::mechanism) != 0;
 }
 
+// Release 0.2 would restore the sessions with their users' former ids, and the mesh would end them.
+bool has_sessions_of_users(const Manifest& manifest) {
+    return manifest.latest_user_ids && !manifest.latest_user_ids->empty() &&
+           std::ranges::count(manifest.copies, kMqttSessionsTopic, &TopicCopy::name) != 0;
+}
+
 std::uint64_t format_of(const Manifest& manifest) {
-    if (std::ranges::any_of(manifest.users, needs_format_3)) return 3;
+    if (std::ranges::any_of(manifest.users, needs_format_3) || has_sessions_of_users(manifest)) return 3;
     const auto has_new_fields = [](const TopicCopy& copy) {
         return std::ranges::any_of(copy.partitions, has_format_2_fields);
     };

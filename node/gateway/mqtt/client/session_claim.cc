@@ -117,7 +117,8 @@ bool SessionClaim::may_be_provisional() {
            core_.services.writer.is_down();
 }
 
-// A session that was made without a user has no owner once its client is gone.
+// Once its client is gone, a session that was made without a user has no owner. Nor has any for a client that needs no
+// login, since that may do everything.
 SessionClaim::Access SessionClaim::access_to(const SessionHeader& holder) {
     if (core_.services.owners.is_orphan(id_)) return Access::replaces;
     if (request_ == nullptr || holder.user == request_->terms.user) return access_by_user_id();
@@ -127,6 +128,7 @@ SessionClaim::Access SessionClaim::access_to(const SessionHeader& holder) {
         const SessionTerms terms = core_.services.table.state(id_).value_or(StoredSession()).terms;
         if (!terms.is_connected && core_.services.table.offline_ms(id_) >= terms.end_after_ms())
             return Access::replaces;
+        if (request_->terms.user.empty()) return Access::inherits;
     }
     holder_rights_ = core_.services.rights.find(holder.user);
     if (!holder_rights_->is_known) return Access::pending;
