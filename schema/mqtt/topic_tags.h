@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -42,6 +43,16 @@ inline std::optional<StoredIn> stored_in_of(const RecordView& copy) {
 // The tag for offsets. It also changes when a restore fills an empty topic.
 inline std::uint64_t tag_of(const TopicId& id, std::span<const TopicAncestor> ancestors) {
     return tag_of(id) ^ (ancestors.empty() ? 0 : tag_of(ancestors.front().id));
+}
+
+// Whether a restore has brought that record of an ancestor; nothing if no ancestor has the tag.
+inline std::optional<bool> has_inherited(std::span<const TopicAncestor> ancestors, std::uint64_t tag,
+                                         std::uint32_t partition, std::uint64_t offset) {
+    for (; !ancestors.empty(); ancestors = ancestors.subspan(1)) {
+        if (tag == tag_of(ancestors.front().id, ancestors.subspan(1)))
+            return offset < ancestors.front().end_of(PartitionIndex{partition}).end.value;
+    }
+    return std::nullopt;
 }
 
 // The offset of a topic with this tag that `stored` stands for. An offset of an ancestor holds as far as the restored

@@ -23,6 +23,25 @@ void SeamRestore::add(const mqtt::SessionKey& key, std::optional<ByteView> value
     if (std::ranges::none_of(seams_, is_same)) seams_.push_back({node, key.ballot, std::move(*seam)});
 }
 
+void SeamRestore::translate(mqtt::DeliveryState& delivery) const {
+    for (mqtt::TopicOffsets& cursor : delivery.cursors) translate(cursor);
+    for (auto& [filter, subscription] : delivery.subscriptions) {
+        for (mqtt::TopicOffsets& start : subscription.since) translate(start);
+    }
+    for (mqtt::InFlightMessage& message : delivery.in_flight) translate(message);
+}
+
+// A topic names only its last few ancestors.
+void SeamRestore::translate(mqtt::InFlightMessage& message) const {
+    for (const TopicCopy& copy : manifest_.copies) {
+        if (message.is_retained || copy.name != message.topic || copy.state != CopyState::current) continue;
+        const TopicAncestors ancestors = parse_ancestors(copy.restored_from).value_or(TopicAncestors());
+        if (!mqtt::has_inherited(ancestors, message.tag, message.partition, message.offset).value_or(false)) continue;
+        message.tag = mqtt::tag_of(copy.id, ancestors);
+        message.epoch = 0;
+    }
+}
+
 void SeamRestore::translate(mqtt::TopicOffsets& offsets) const {
     for (const TopicCopy& copy : manifest_.copies) {
         if (copy.name != offsets.topic || copy.state != CopyState::current) continue;

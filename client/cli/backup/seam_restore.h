@@ -19,8 +19,8 @@ class SeamRestore {
     void add(const mqtt::SessionKey& key, std::optional<ByteView> value);
     // Keys and values. `backup_ms` tells them from those of another backup.
     std::vector<std::pair<std::string, Buffer>> records(std::uint64_t backup_ms) const;
-    // Makes offsets of a former topic of the same name mean in the restored one what they meant in the backup's.
-    void translate(mqtt::TopicOffsets& offsets) const;
+    // Makes each place in a former topic of the same name mean in the restored one what it meant in the backup's.
+    void translate(mqtt::DeliveryState& delivery) const;
 
   private:
     struct Found {
@@ -30,6 +30,8 @@ class SeamRestore {
     };
 
     static void name_all_topics(mqtt::Seam& seam);
+    void translate(mqtt::TopicOffsets& offsets) const;
+    void translate(mqtt::InFlightMessage& message) const;
 
     const Manifest& manifest_;
     std::vector<Found> seams_;

@@ -87,7 +87,7 @@ void SessionsRestore::for_each_record(std::uint64_t backup_ms, const OnRecord& o
             if (id.starts_with(mqtt::kClientIdPrefix) && state->terms.expiry_s == 0) continue;  // nothing is left of it
             state->terms.will.clear();
         }
-        for (mqtt::TopicOffsets& cursor : state->delivery.cursors) seams_.translate(cursor);
+        seams_.translate(state->delivery);
         const mqtt::SessionHeader header = rows_.state_row(id)->header();
         on_record(mqtt::encode_session_key({id, {}}),
                   mqtt::encode_session(header.node, header.incarnation, header.user, &*state));

@@ -134,6 +134,26 @@ def test_an_absent_subscriber_keeps_its_queue_through_a_new_rule_and_a_restore(n
     assert got == [f"{number} {when}" for number in range(3) for when in ("before", "after")]
 
 
+def test_queues_outlast_a_topic_that_is_created_again_and_a_chain_of_restores(new_node, tmp_path):
+    node = with_mqtt(new_node("first")).start()
+    member = absent_subscriber(node, "$share/workers/jobs")
+    Sedge(node).run("topic", "delete", "mqtt")
+    slow = Wire(node).connected("slow", persistent=True)
+    Device().connect(node).publish("other", "creates the topic")
+    assert slow.subscribed("jobs", qos=1) == [1]
+    Device().connect(node).publish("jobs", "queued")
+    slow.expect(wire.PUBLISH)
+    slow.close()
+    wait_until(lambda: clients(node)["slow"]["state"] == "absent", "the message is stored as in flight")
+    for number in range(6):  # a topic names four ancestors
+        Sedge(node).run("backup", tmp_path / f"backup{number}")
+        node.stop()
+        shutil.rmtree(node.data)
+        Sedge(node.start()).run("restore", tmp_path / f"backup{number}")
+    assert member.connect(node).payloads(1) == [b"queued"]
+    assert Device("slow", expiry_s=3_600).connect(node).payloads(1) == [b"queued"]
+
+
 def test_a_restore_into_the_same_mesh_revives_no_will(new_node, tmp_path):
     node = with_mqtt(new_node()).start()
     sensor = Wire(node).connected("sensor", persistent=True, will="status")

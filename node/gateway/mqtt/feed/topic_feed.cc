@@ -80,11 +80,7 @@ std::uint64_t TopicFeed::end_at(const Routes::StoredSeam& seam, std::uint32_t pa
 
 bool TopicFeed::still_has(std::uint64_t tag, std::uint32_t partition, std::uint64_t offset) const {
     if (has_lost(partition, offset)) return false;
-    for (std::span<const TopicAncestor> rest = ancestors_; !rest.empty(); rest = rest.subspan(1)) {
-        if (tag == tag_of(rest.front().id, rest.subspan(1)))
-            return offset < rest.front().end_of(PartitionIndex{partition}).end.value;
-    }
-    return tag == tag_;
+    return sedge::mqtt::has_inherited(ancestors_, tag, partition, offset).value_or(tag == tag_);
 }
 
 void TopicFeed::add_reader(const TopicOffsets& starts) {
