@@ -358,6 +358,26 @@ TEST_CASE("a subscription from an outage gets what other nodes have retained mea
     CHECK(device.take(1) == Texts{"2"});
 }
 
+TEST_CASE("a subscription from the outage of another topic gets the present retained message", "[retained]") {
+    MqttWorld world(1, 3, {.rules = {{"other/#", "other"}}});
+    ScriptedClient panel(world, clean_connect("p"), 0), device(world, clean_connect("d"), 2);
+    panel.publish("set", "1", kQos1, true);
+    REQUIRE(retained_at(world, 2) == Texts{"1"});
+    int lost_fetches = 0;
+    world.around.response_delay_us = [&](std::size_t node, const RequestBody& request) -> std::uint64_t {
+        const auto* fetch = std::get_if<FetchRequest>(&request);
+        const auto* ends = std::get_if<ListOffsetsRequest>(&request);
+        const bool loses_fetch =
+            node == 2 && fetch != nullptr && fetch->topic == kMqttRetainedTopic && lost_fetches < 2;
+        lost_fetches += loses_fetch ? 1 : 0;
+        return loses_fetch || (ends != nullptr && ends->topic == "other") ? 60'000'000 : 0;
+    };
+    REQUIRE(world.until([&] { return lost_fetches == 2; }));
+    panel.publish("set", "2", kQos1, true);
+    device.subscribe({"#", kQos0});
+    CHECK(device.take(1) == Texts{"2"});
+}
+
 TEST_CASE("the keeper writes one batch of copies right after the other", "[retained]") {
     MqttWorld world(1, 1);
     ScriptedClient(world, clean_connect("d")).publish("first", "", kQos1, true);
