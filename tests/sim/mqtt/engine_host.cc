@@ -206,8 +206,11 @@ void EngineHost::close(mq::ConnectionNumber connection) {
 
 void EngineHost::on_problem(mq::MqttProblem problem, mq::ConnectionNumber connection, std::string_view detail) {
     ++around_.problems[problem];
-    if (detail.starts_with("the will of the client") && connection != 0)
-        around_.dropped_wills.insert(connection_of(connection).socket->label);
+    if (detail.starts_with("the will of the client") && connection != 0) {
+        const MqttSocket& socket = *connection_of(connection).socket;
+        around_.dropped_wills.insert(socket.label);
+        if (socket.overtaken_by) around_.dropped_wills.emplace(socket.label.first, *socket.overtaken_by + 1);
+    }
     constexpr std::string_view kOvertaken = "subscribers skip the message of QoS 0 at ";
     if (detail.starts_with(kOvertaken))
         around_.overtaken.emplace(node_, detail.substr(kOvertaken.size(), detail.find(',') - kOvertaken.size()));

@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -31,6 +32,9 @@ class MqttSocket : public std::enable_shared_from_this<MqttSocket> {
     std::function<void(const mq::Packet&)> on_packet = [](const mq::Packet&) {};
     std::function<void()> on_closed = [] {};
     std::pair<std::string, std::uint64_t> label;  // the device, and the number of its attempt
+    // The device has given this attempt up, and a later one is accepted. A slow node may still take this CONNECT, and
+    // then inherits the will of that one.
+    std::optional<std::uint64_t> overtaken_by;
 
     void send(const mq::Packet& packet);
     void send_bytes(Buffer bytes);

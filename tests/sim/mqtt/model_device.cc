@@ -79,6 +79,7 @@ void ModelDevice::connect() {
 
 void ModelDevice::drop(Ending ending) {
     world_.time.note(name_ + " loses its connection");
+    if (socket_ && !is_online_) unanswered_.push_back(socket_);
     if (std::exchange(is_online_, false)) connections_[attempt_] = ending;
     socket_.reset();
     unfinished_.clear();
@@ -190,6 +191,8 @@ void ModelDevice::on_connack(const mq::Connack& connack) {
     world_.time.mark(connack.session_present ? "sessions resumed" : "sessions begun");
     is_online_ = true;
     connections_[attempt_] = Ending::none;
+    std::erase_if(unanswered_, [](const std::weak_ptr<MqttSocket>& each) { return each.expired(); });
+    for (const std::weak_ptr<MqttSocket>& each : unanswered_) each.lock()->overtaken_by = attempt_;
     for (const Outgoing& each : outgoing_) {
         world_.time.mark(each.is_released ? "PUBRELs repeated by devices" : "publishes repeated by devices");
         if (each.topic.starts_with("r/")) streams_[each.topic].repeated.insert(std::stoull(each.payload));

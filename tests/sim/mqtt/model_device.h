@@ -87,7 +87,8 @@ class ModelDevice {
     const mq::QoS subscription_qos_;
     const std::uint16_t receive_maximum_;
     std::shared_ptr<MqttSocket> socket_;
-    std::size_t node_ = 0;  // of socket_
+    std::vector<std::weak_ptr<MqttSocket>> unanswered_;  // the attempts that it has given up
+    std::size_t node_ = 0;                               // of socket_
     std::uint64_t attempt_ = 0;
     std::uint64_t heard_ms_ = 0, pinged_ms_ = 0, away_until_ms_ = 0;
     bool is_online_ = false, is_winding_down_ = false, is_dead_ = false, demands_order_ = false;
