@@ -238,25 +238,21 @@ bool EngineHost::responds_itself(const gateway::EncodedRequest& request) {
     }
     if (const std::uint64_t delay_us = around_.response_delay_us ? around_.response_delay_us(node_, decoded.body) : 0)
         delays_us_[decoded.correlation_id] = delay_us;
-    const auto* listing = std::get_if<MetadataRequest>(&decoded.body);
-    if (around_.fails_metadata && listing != nullptr && !listing->topics.empty()) {
-        Buffer header;
-        encode_response(decoded.correlation_id, ErrorResponse{{ErrorCode::timed_out, "not now"}, {}, {}, {}}, header);
-        on_response(std::move(header), {});
-        return true;
-    }
-    if (std::holds_alternative<ListRevocationsRequest>(decoded.body)) {
-        Buffer header;
-        encode_response(decoded.correlation_id, RevocationsResponse{around_.revocations}, header);
-        on_response(std::move(header), {});
-        return true;
-    }
-    const auto* list = std::get_if<ListUsersRequest>(&decoded.body);
-    if (list == nullptr) return false;
+    const std::optional<ResponseBody> response = own_response(decoded.body, request.stamp.asks_voters);
+    if (!response) return false;
     Buffer header;
-    encode_response(decoded.correlation_id, list_users(*list, request.stamp.asks_voters), header);
+    encode_response(decoded.correlation_id, *response, header);
     on_response(std::move(header), {});
     return true;
+}
+
+std::optional<ResponseBody> EngineHost::own_response(const RequestBody& request, bool asks_voters) const {
+    if (std::holds_alternative<ListRevocationsRequest>(request)) return RevocationsResponse{around_.revocations};
+    if (const auto* list = std::get_if<ListUsersRequest>(&request)) return list_users(*list, asks_voters);
+    const auto* listing = std::get_if<MetadataRequest>(&request);
+    if (around_.fails_metadata && listing != nullptr && !listing->topics.empty())
+        return ErrorResponse{{ErrorCode::timed_out, "not now"}, {}, {}, {}};
+    return around_.scripted_response ? around_.scripted_response(node_, request) : std::nullopt;
 }
 
 void EngineHost::use_core_time(gateway::EncodedRequest& request) const {

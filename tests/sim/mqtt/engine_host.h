@@ -81,6 +81,8 @@ struct MqttSurroundings {
     std::uint64_t produce_requests = 0;
     bool fails_metadata = false;  // as at a node that may not know all topics yet
     std::function<std::uint64_t(std::size_t node, const RequestBody&)> response_delay_us{}, request_delay_us{};
+    // A response from here takes the place of the node's.
+    std::function<std::optional<ResponseBody>(std::size_t node, const RequestBody&)> scripted_response{};
     // Each batch of publishes takes up to so long to its node, and its response as long, so they overtake each other.
     std::uint64_t batch_delay_us = 0;
     std::uint64_t speed = 1;  // of the engines' monotonic clocks
@@ -131,6 +133,7 @@ class EngineHost final : public std::enable_shared_from_this<EngineHost>, privat
     void on_response(Buffer header, Buffer body);
     UserId id_of(std::string_view user) const;
     ResponseBody list_users(const ListUsersRequest& request, bool asks_voters) const;
+    std::optional<ResponseBody> own_response(const RequestBody& request, bool asks_voters) const;
     bool responds_itself(const gateway::EncodedRequest& request);
     void submit(gateway::EncodedRequest request);
     void use_core_time(gateway::EncodedRequest& request) const;

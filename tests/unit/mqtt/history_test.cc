@@ -132,4 +132,46 @@ TEST_CASE("a connected subscriber gets them too, if its node hears of the loss o
     CHECK(device.take(12) == expected);
 }
 
+TEST_CASE("a replaced leader's short log does not let a subscriber cross a seam", "[history]") {
+    MqttWorld world(1, 3);
+    const gateway::Reply created = world.ask(CreateTopicRequest{"mqtt", 1, 3, {}});
+    const FetchResponse short_log{Offset{0}, Offset{1}, Offset{1}, {}, std::get<TopicResponse>(created.body).topic.id};
+    const auto asks_replaced_leader = [](std::size_t node, const RequestBody& body) {
+        const auto* fetch = std::get_if<FetchRequest>(&body);
+        return node == 0 && fetch != nullptr && fetch->topic == "mqtt" && fetch->offset == Offset{1};
+    };
+    world.around.response_delay_us = [&](std::size_t node, const RequestBody& body) -> std::uint64_t {
+        return asks_replaced_leader(node, body) ? 200'000 : 0;
+    };
+    world.around.scripted_response = [&](std::size_t node, const RequestBody& body) {
+        return asks_replaced_leader(node, body) ? std::optional<ResponseBody>(short_log) : std::nullopt;
+    };
+    ScriptedClient subscriber(world, lasting_connect("s"), 0), publisher(world, lasting_connect("p"), 1);
+    subscriber.subscribe({"t/#", kQos1});
+    publisher.publish("t/a", "1");
+    REQUIRE(subscriber.take(1) == Texts{"1"});
+    publisher.publish("t/a", "2");
+    REQUIRE(world.ask(AddMqttRuleRequest{"t/#", "moved"}).error() == nullptr);
+    world.pass(3'000);
+    publisher.publish("t/a", "3");
+    world.pass(3'000);
+    world.around.scripted_response = {};
+    CHECK(subscriber.take(2) == Texts{"2", "3"});
+}
+
+TEST_CASE("a subscriber crosses a seam whose last records are lost and not replaced", "[history]") {
+    ForgetfulWorld world;
+    ScriptedClient(world, lasting_connect("d"), world.other_node()).subscribe({"t/#", kQos1});
+    world.pass(3'000);
+    world.publish("kept ", 1);
+    world.save_disk();
+    world.publish("lost ", 8);
+    ScriptedClient publisher(world, lasting_connect("p"), world.other_node());
+    REQUIRE(world.ask(AddMqttRuleRequest{"t/#", "moved"}).error() == nullptr);
+    world.pass(3'000);
+    publisher.publish("t/a", "moved");
+    world.return_to_saved_disk();
+    CHECK(ScriptedClient(world, lasting_connect("d"), world.other_node()).take(2) == Texts{"kept 0", "moved"});
+}
+
 }  // namespace sedge::sim

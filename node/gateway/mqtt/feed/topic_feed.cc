@@ -115,6 +115,8 @@ void TopicFeed::poll() {
         if (partition.load_check && partition.load_check->is_done &&
             std::exchange(partition.load_check, nullptr)->shared_end <= partition.doubted)
             partition.lost_from = partition.doubted;
+        if (partition.seam_check && partition.seam_check->history->is_done)
+            on_seams_checked(partition, *partition.seam_check);
         if (readers_ > 0) poll_live(partition);
         if (!partition.wanted.empty()) poll_load(partition);
     }
@@ -242,9 +244,9 @@ void TopicFeed::poll_live(Partition& partition) {
     if (partition.found_end < partition.wanted_end) return find_live_end(partition);
     const std::uint32_t wait_ms = context_.next_wait_ms(kLiveWaitMs, std::exchange(partition.waited_ms, 0));
     partition.live_call.start(RecordChunk::request(name(), partition.index, partition.live_position, wait_ms),
-                              [this, &partition, wait_ms, version = mesh_.routes().version()](const Reply& reply) {
+                              [this, &partition, wait_ms](const Reply& reply) {
                                   if (reply.frames.empty()) partition.waited_ms = wait_ms;
-                                  on_live_reply(partition, version, reply);
+                                  on_live_reply(partition, reply);
                               });
 }
 
@@ -260,7 +262,7 @@ void TopicFeed::find_live_end(Partition& partition) {
 
 // A log that has lost records may have grown again before this node noticed. The chunk is fetched again after the
 // check.
-void TopicFeed::on_live_reply(Partition& partition, std::uint64_t routes_version, const Reply& reply) {
+void TopicFeed::on_live_reply(Partition& partition, const Reply& reply) {
     auto chunk = decode(partition.live_position, reply);
     if (!chunk.ok()) {
         if (chunk.status().code != ErrorCode::unknown_topic) check_live(partition, partition.epoch);
@@ -269,11 +271,29 @@ void TopicFeed::on_live_reply(Partition& partition, std::uint64_t routes_version
     partition.live_retry.on_success();
     if (partition.epoch != 0 && chunk->first_epoch() > partition.epoch)
         return check_live(partition, chunk->first_epoch());
-    if (const auto* response = std::get_if<FetchResponse>(&reply.body)) {
-        partition.known_end = std::max(response->end.value, chunk->end());
-        partition.known_end_version = routes_version;
+    if (chunk->end() > partition.live_position) {
+        partition.live_chunk = hold(std::move(*chunk));
+    } else if (const auto* response = std::get_if<FetchResponse>(&reply.body)) {
+        check_seams(partition, std::max(response->end.value, chunk->end()));
     }
-    if (chunk->end() > partition.live_position) partition.live_chunk = hold(std::move(*chunk));
+}
+
+// A replaced leader's log may end before a seam too, so that end must be proven.
+void TopicFeed::check_seams(Partition& partition, std::uint64_t claimed_end) {
+    if (partition.seam_check) return;
+    std::uint64_t end = 0;
+    for (const Routes::StoredSeam& seam : mesh_.routes().seams()) end = std::max(end, end_at(seam, partition.index));
+    if (end <= claimed_end) return;
+    partition.seam_check = {end, mesh_.routes().version(), partition.history.check(end, UINT32_MAX, 0)};
+}
+
+void TopicFeed::on_seams_checked(Partition& partition, const SeamCheck& check) {
+    if (check.history->shared_end < check.end) {
+        partition.known_end = check.history->shared_end;
+        partition.known_end_version = check.routes_version;
+        context_.tasks.wake_waiting();
+    }
+    partition.seam_check.reset();
 }
 
 // Without an epoch, the check finds only where the log ends.

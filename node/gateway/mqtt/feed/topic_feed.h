@@ -96,6 +96,11 @@ class TopicFeed {
         std::uint32_t lookup = 0;
         bool needs_lookup = false;
     };
+    // Whether the log still reaches the seams that the routes had at this version.
+    struct SeamCheck {
+        std::uint64_t end = 0, routes_version = 0;
+        std::shared_ptr<const HistoryCheck> history;
+    };
     struct Partition {
         Partition(EngineContext& context, MappedTopic& topic, std::uint32_t number, ChunkCache::LogNumber cached_as)
             : index(number),
@@ -129,12 +134,15 @@ class TopicFeed {
         std::map<std::uint32_t, std::uint64_t> epoch_starts;  // the lowest offset that each epoch was read at
         // The log ended here after the routes had reached that version.
         std::uint64_t known_end = 0, known_end_version = 0;
+        std::optional<SeamCheck> seam_check;
     };
 
     void fit_layout();
     void poll_live(Partition& partition);
     void find_live_end(Partition& partition);
-    void on_live_reply(Partition& partition, std::uint64_t routes_version, const Reply& reply);
+    void on_live_reply(Partition& partition, const Reply& reply);
+    void check_seams(Partition& partition, std::uint64_t claimed_end);
+    void on_seams_checked(Partition& partition, const SeamCheck& check);
     void check_live(Partition& partition, std::uint32_t next_epoch);
     void on_live_checked(Partition& partition);
     void poll_load(Partition& partition);
