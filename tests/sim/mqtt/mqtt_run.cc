@@ -67,6 +67,7 @@ class MqttRun {
 
     void restore();
     std::string missing_delivery() const;
+    std::size_t received_messages() const;
     void settle();
 
     const std::uint64_t seed_;
@@ -170,6 +171,15 @@ std::string MqttRun::missing_delivery() const {
     return {};
 }
 
+// Without repeats.
+std::size_t MqttRun::received_messages() const {
+    std::size_t count = 0;
+    for (const ModelDevice& device : devices_) {
+        for (const auto& [topic, numbers] : device.received()) count += numbers.size();
+    }
+    return count;
+}
+
 void MqttRun::settle() {
     faults_.end();
     faults_.heal();
@@ -182,9 +192,12 @@ void MqttRun::settle() {
     constexpr std::uint64_t kQuietMs = 8'000, kLookEveryMs = 500;
     constexpr std::uint64_t kPingBytes = 30;  // less than any record that waits to be stored
     std::string why;
-    for (std::uint64_t passed_ms = 0, quiet_ms = 0; quiet_ms < kQuietMs; passed_ms += kLookEveryMs) {
-        if (passed_ms >= kMqttSettleMs) violated("long after the last fault, " + why);
+    for (std::uint64_t stalled_ms = 0, quiet_ms = 0; quiet_ms < kQuietMs;) {
+        if (stalled_ms >= kMqttSettleMs) violated("long after the last fault, " + why);
+        // A backlog takes as long as a device's window and the disks demand. Nobody adds to it any more.
+        const std::size_t received = received_messages();
         world_.pass(kLookEveryMs);
+        if (received_messages() == received) stalled_ms += kLookEveryMs;
         const auto busy = std::ranges::find(devices_, false, &ModelDevice::is_idle);
         std::string problem = busy != devices_.end() ? busy->state() : missing_delivery();
         std::uint64_t connections = 0;
