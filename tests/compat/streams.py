@@ -122,6 +122,16 @@ def read_partition(client: Client, topic: str, partition: dict[str, Any], isolat
     return records
 
 
+def settled_transactions(client: Client) -> list[dict[str, Any]]:
+    """A new coordinator sends the last markers again, and meanwhile lists an id with their epoch."""
+
+    def attempt() -> list[list[dict[str, Any]]]:
+        listed = request(client, "list_transactions", all=True)["transactions"]
+        return [] if any(each["state"] in ("committing", "aborting") for each in listed) else [listed]
+
+    return wait_until(attempt, "the coordinator has sent its markers")[0]
+
+
 def read(node: Node) -> dict[str, Any]:
     """In a form that JSON can hold. Bytes become Latin-1 text."""
     with Client(node) as client:
@@ -137,7 +147,7 @@ def read(node: Node) -> dict[str, Any]:
         described = (each for each in groups if each.startswith(PREFIX))
         contents["groups"] = {each: request(client, "describe_group", group=each) for each in described}
         fields = ("transactional_id", "producer_id", "epoch", "timeout_ms")
-        listed = request(client, "list_transactions", all=True)["transactions"]
+        listed = settled_transactions(client)
         contents["transactional_ids"] = [[each[field] for field in fields] for each in listed]
     return json.loads(json.dumps(contents, default=lambda data: data.decode("latin-1")))
 
