@@ -1,4 +1,5 @@
 // Retained messages follow the logs, whoever has written them and however late a copy comes.
+#include "node/gateway/mqtt/base/engine_limits.h"
 #include "node/gateway/mqtt/retained/retained_value.h"
 #include "schema/batch/batch_assembly.h"
 #include "schema/mqtt/topic_tags.h"
@@ -356,6 +357,26 @@ TEST_CASE("a subscription from an outage gets what other nodes have retained mea
     panel.publish("set", "2", kQos1, true);
     world.pass(50'000);
     CHECK(device.take(1) == Texts{"2"});
+}
+
+TEST_CASE("one lost request for the copies' end makes no outage for later subscribers", "[retained]") {
+    MqttWorld world(1, 3);
+    ScriptedClient panel(world, clean_connect("p"), 0), early(world, clean_connect("e"), 2);
+    panel.publish("set", "1", kQos1, true);
+    REQUIRE(retained_at(world, 2) == Texts{"1"});
+    int requests = 0;
+    world.around.response_delay_us = [&](std::size_t node, const RequestBody& request) -> std::uint64_t {
+        const auto* end = std::get_if<ListOffsetsRequest>(&request);
+        return node == 2 && end != nullptr && end->topic == kMqttRetainedTopic && ++requests == 1 ? 60'000'000 : 0;
+    };
+    early.socket->send(mq::Subscribe{1, {{"#"}}});
+    REQUIRE(world.until([&] { return requests == 1; }));
+    world.pass(4'000);
+    ScriptedClient late(world, clean_connect("l"), 2);
+    const std::uint64_t asked_ms = world.time.clock.now_ms();
+    late.subscribe({"#", kQos1});
+    CHECK(late.take(1) == Texts{"1"});
+    CHECK(world.time.clock.now_ms() < asked_ms + mq::kOutageMs);
 }
 
 TEST_CASE("a subscription from the outage of another topic gets the present retained message", "[retained]") {

@@ -8,6 +8,7 @@ namespace {
 
 constexpr std::uint32_t kTailWaitMs = 2'000;
 constexpr std::uint64_t kLateResponseMs = 1'000;
+constexpr std::uint64_t kLeastPatienceMs = 3'000;
 
 }  // namespace
 
@@ -108,10 +109,20 @@ void LogTail::poll_sync(Sync& sync) {
         sync.finished = sync.started;
         context_.tasks.wake_waiting();
     }
-    if (sync.finished >= sync.wanted || sync.end || sync.call.is_pending()) return;
+    if (sync.finished >= sync.wanted || sync.end) return;
+    if (sync.call.is_pending()) {
+        // All later syncs would wait for a lost request's time-out.
+        if (!context_.is_due(sync.asked_ms + sync.patience_ms)) return;
+        sync.patience_ms *= 2;
+        sync.call.cancel();
+    }
     if (!context_.is_due(sync.retry.due_ms())) return;
     ++sync.started;
+    sync.asked_ms = context_.now_ms();
+    sync.patience_ms = std::max(sync.patience_ms, kLeastPatienceMs);
+    context_.is_due(sync.asked_ms + sync.patience_ms);
     sync.call.start(topic_.end_request(0, sync.isolation), [this, &sync](const Reply& reply) {
+        sync.patience_ms = reply.error() == nullptr ? 2 * (reply.now_ms - sync.asked_ms) : 0;
         if (const ErrorResponse* error = reply.error())
             return context_.on_failure(sync.retry, "read the topic '" + topic_.name() + "'", error->status);
         sync.retry.on_success();

@@ -51,6 +51,8 @@ class LogTail {
         Retry retry;
         SyncTicket wanted = 0, started = 0, finished = 0;
         std::optional<std::uint64_t> end;
+        // An unanswered request is repeated after twice the time that the last one took, or was given.
+        std::uint64_t asked_ms = 0, patience_ms = 0;
     };
 
     std::uint64_t out_of_touch_ms() const;
