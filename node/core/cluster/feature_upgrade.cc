@@ -27,13 +27,15 @@ void FeatureUpgrade::review(Now now) {
     if (wanted <= agreed || proposer == members.end() || proposer->id != options_.node_id) return;
     registers.change(
         now.monotonic_ms, key,
-        [wanted](const RegisterValue& current) -> std::optional<RegisterValue> {
+        [this, wanted](const RegisterValue& current) -> std::optional<RegisterValue> {
             if (decode_number(current).value_or(kFirstFeatureLevel) >= wanted) return std::nullopt;
+            proposed_ = wanted;
             const SharedBytes value = encode_number(wanted);
             return RegisterValue(value.view().begin(), value.view().end());
         },
-        [this, wanted](const Registers::Outcome& outcome) {
-            if (!outcome.changed) return;
+        [this, wanted](const Registers::Outcome& /*outcome*/) {
+            // A repeated attempt finds the value of the first, and so reports no change.
+            if (proposed_ != wanted) return;
             remarks_.push_back({"feature_level", "every node understands feature level " + std::to_string(wanted) +
                                                      ", and the mesh uses it now"});
         });

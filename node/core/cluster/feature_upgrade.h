@@ -1,6 +1,7 @@
 // Raises the mesh's feature level once every member understands a higher one; see feature_level.h.
 #pragma once
 
+#include <cstdint>
 #include <vector>
 
 #include "node/core/base/core_context.h"
@@ -21,6 +22,7 @@ class FeatureUpgrade {
     const Lifecycle& lifecycle_;
     Cluster& cluster_;
     std::vector<Remark>& remarks_;
+    std::uint32_t proposed_ = 0;
 };
 
 }  // namespace sedge::node

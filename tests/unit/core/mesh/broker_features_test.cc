@@ -1,3 +1,5 @@
+#include "node/core/consensus/register_codec.h"
+#include "node/core/consensus/register_proposer.h"
 #include "node/core/log/checkpoint.h"
 #include "tests/unit/core/support/mesh_shell.h"
 
@@ -70,4 +72,27 @@ TEST_CASE("an old node joins during an upgrade, and is told why it cannot afterw
         CHECK_THAT(mesh.node(3).last_words, Catch::Contains("feature level " + std::to_string(kNewestFeatureLevel)) &&
                                                 Catch::Contains("Upgrade sedged"));
     }
+}
+
+TEST_CASE("the rise of the feature level is logged once, also if a slow disk makes its proposer try again",
+          "[broker_features]") {
+    MeshShell mesh(2);
+    const auto accepts_level = [](const JournalWrite& write) {
+        return std::ranges::any_of(write.entries, [](const JournalEntry& entry) {
+            if (entry.type != EntryType::acceptor_record) return false;
+            const auto record = decode_acceptor_record(entry.payload.view());
+            return record && record->key == kFeatureLevelKey && !record->value.empty();
+        });
+    };
+    MeshShell::Node& voter = mesh.node(0);
+    REQUIRE(mesh.until([&] {
+        voter.is_stalled = voter.queued.empty();  // so that each write is seen before it is durable
+        return std::ranges::any_of(voter.queued, accepts_level);
+    }));
+    voter.is_stalled = true;
+    mesh.pass(2 * RegisterProposer::Timing().answer_timeout_ms);
+    voter.is_stalled = false;
+    mesh.pass(5'000);
+    CHECK(mesh.node(1).agreed_level == kNewestFeatureLevel);
+    CHECK(std::ranges::count(voter.remarks, "feature_level", &Remark::event) == 1);
 }
