@@ -10,25 +10,25 @@ from typing import Any
 import msgpack
 
 from backup_support import records
-from harness import Client, Node, Sedge
+from harness import Client, Node, Sedge, wait_until
 from harness.batch import crc32c
 from harness.node import PATIENCE_S
 from kafka_support import kcat, with_kafka
 
 
-def copied_batch(site: str, first: int, end: int) -> bytes:
+def copied_batch(site: str, first: int, end: int, key: bytes | None = None) -> bytes:
     """The records at the offsets [first, end) of partition 3 of the site's topic "readings"."""
     step = ["", "", bytes(16), 3, [first, 1 if first else 0, 0], [end, 1, 0]]
     extension = msgpack.packb({"origin": [site, "readings", 3, first], "step": step})
-    body = b"".join(msgpack.packb([0, None, b"%d" % offset, [["unit", b"C"]]]) for offset in range(first, end))
+    body = b"".join(msgpack.packb([0, key, b"%d" % offset, [["unit", b"C"]]]) for offset in range(first, end))
     count = end - first
     checked = struct.pack("<BBHIQIIQQII", 2, 0, 0, count, 0, 0, 0, 1000, 1000, count, len(extension)) + extension + body
     return struct.pack("<IIQQII", 32 + len(checked), crc32c(checked), 0, 0, 0, 0) + checked
 
 
-def copy(node: Node, site: str, first: int, end: int) -> str:
+def copy(node: Node, site: str, first: int, end: int, key: bytes | None = None) -> str:
     with Client(node) as client:
-        client.send("produce", copied_batch(site, first, end), topic="hub", partition=0)
+        client.send("produce", copied_batch(site, first, end, key), topic="hub", partition=0)
         answer = client.receive()
     return "duplicate" if answer.fields.get("duplicate") else str(answer.error)
 
@@ -82,3 +82,21 @@ def test_cursors_survive_a_kill_a_purge_and_a_restore(new_node: Callable[..., No
         assert cursors(each) == {"lima": 1, "oslo": 5}
         assert (copy(each, "lima", 0, 1), copy(each, "oslo", 6, 7)) == ("duplicate", "out_of_order_sequence")
     assert copy(other, "oslo", 5, 6) == "ok"
+
+
+def test_a_copied_key_may_arrive_before_the_growth_that_explains_it(node: Node) -> None:
+    sedge, key = Sedge(node), "k0"  # in partition 0 of five, but not of two or three
+
+    def grown_from(topic: str) -> str:
+        return sedge.json("topic", "describe", topic)["config"]["grown_from"]
+
+    for topic in ("hub", "control"):
+        sedge.run("topic", "create", topic, "-p", 2, "-c", "cleanup=compact")
+    assert copy(node, "oslo", 0, 1, key.encode()) == "ok"
+    assert sedge.lines("kv", "get", "hub", key) == ["0"]
+    sedge.run("produce", "control", "-k", key, "-p", 0, stdin=b"no copy\n")
+    for topic in ("hub", "control"):
+        sedge.run("topic", "alter", topic, "partitions=3")
+    wait_until(lambda: grown_from("control") == "unknown", "the node has read the oldest records of both topics")
+    sedge.run("topic", "alter", "hub", "partitions=5")
+    assert grown_from("hub") == "2-3"

@@ -88,9 +88,7 @@ KeyLookups::Step KeyLookups::advance_by_index(Now now, Lookup& lookup, const Top
     if ((*index)->end() < lookup.end) return wait_for_end(now, lookup, topic, partition);
     if (const auto& stray = (*index)->stray(); stray && names_counts(topic.description.config.grown_from)) {
         lookup.has_met_stray = true;
-        const auto& [topic_id, number] = partition.id;
-        stray->is_copy ? strays_.on_stray_copy(now, topic_id, number, stray->key)
-                       : strays_.on_stray(topic_id, number, stray->key);
+        strays_.on_stray(now, partition.id, stray->key, stray->is_copy);
     }
     const std::optional<LastRecord> last = (*index)->find(lookup.key);
     if (!last || last->offset < partition.start) return respond(lookup, std::nullopt);

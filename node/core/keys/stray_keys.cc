@@ -52,12 +52,9 @@ std::uint64_t StrayKeys::next_tick_ms() const {
 
 // --- Judging ---
 
-void StrayKeys::on_stray(TopicId topic, PartitionIndex partition, ByteView key) {
-    suspect(topic, {Buffer(key.begin(), key.end()), partition});
-}
-
-void StrayKeys::on_stray_copy(Now now, TopicId topic, PartitionIndex partition, ByteView key) {
-    suspect(topic, {Buffer(key.begin(), key.end()), partition, now.monotonic_ms + kLinkGrowthPatienceMs});
+void StrayKeys::on_stray(Now now, const PartitionId& partition, ByteView key, bool is_copy) {
+    const std::uint64_t due_ms = is_copy ? now.monotonic_ms + kLinkGrowthPatienceMs : 0;
+    suspect(partition.topic, {Buffer(key.begin(), key.end()), partition.partition, due_ms});
 }
 
 void StrayKeys::on_new_source(TopicId topic) { suspect(topic, {std::nullopt, {}}); }
@@ -126,7 +123,7 @@ void StrayKeys::read_sample(Now now) {
     reads_.start({0, id, from, end, kSampledBytes}, *this);
 }
 
-void StrayKeys::on_read(Now /*now*/, std::uint64_t /*read_id*/, ReadResult& result) {
+void StrayKeys::on_read(Now now, std::uint64_t /*read_id*/, ReadResult& result) {
     const PartitionId id = std::exchange(reading_, std::nullopt).value_or(PartitionId{});
     const Topic* topic = catalogue_.find(id.topic);
     if (topic == nullptr || result.outcome != ReadResult::Outcome::found) return;
@@ -136,7 +133,7 @@ void StrayKeys::on_read(Now /*now*/, std::uint64_t /*read_id*/, ReadResult& resu
         const ByteView key = each.record.key.value_or(ByteView());
         if (has_stray || !is_stray_key(key, counts, id.partition)) return;
         has_stray = true;
-        on_stray(id.topic, id.partition, key);
+        on_stray(now, id, key, each.origins.has_value());
     });
 }
 

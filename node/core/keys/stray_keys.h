@@ -23,9 +23,9 @@ class StrayKeys final : public Part, private ReadOwner {
   public:
     StrayKeys(const CoreContext& context, DiskReads& disk, Cluster& cluster, TopicManager& topics);
 
-    // The key is stray by this node's description of the topic, which may be out of date.
-    void on_stray(TopicId topic, PartitionIndex partition, ByteView key);
-    void on_stray_copy(Now now, TopicId topic, PartitionIndex partition, ByteView key);
+    // The key is stray by this node's description of the topic, which may be out of date. `is_copy`: a link has
+    // brought its record.
+    void on_stray(Now now, const PartitionId& partition, ByteView key, bool is_copy);
     // A link's source has begun again, perhaps with fewer partitions than before.
     void on_new_source(TopicId topic);
 

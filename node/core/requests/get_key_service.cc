@@ -78,7 +78,8 @@ void GetKeyService::reject(Held& held, Status status) {
 
 void GetKeyService::gather(Now now, Held& held, const TopicDescription& description, std::string_view grown_from) {
     const std::uint64_t number = next_number_++;
-    gatherings_.emplace(number, Gathering{held.from,
+    gatherings_.emplace(number, Gathering{now,
+                                          held.from,
                                           held.correlation_id,
                                           description.name,
                                           description.id,
@@ -159,7 +160,8 @@ void GetKeyService::take(Gathering& gathering, const GetKeyResponse& part) {
     // Without an index and without earlier counts, the setting would change nothing.
     if ((gathering.has_index || gathering.counts.size() > 1) &&
         is_stray_key(gathering.key, gathering.counts, part.record->partition))
-        strays_.on_stray(gathering.topic_id, part.record->partition, gathering.key);
+        strays_.on_stray(gathering.began, {gathering.topic_id, part.record->partition}, gathering.key,
+                         part.record->origin.has_value());
     const std::uint64_t own_mesh = mesh_tag(options_.mesh_id);
     if (all.record)
         keep_last_record(gathering.counts, own_mesh, *part.record, *all.record, gathering.rivals);

@@ -35,6 +35,7 @@ class GetKeyService final : public PartListener, public Part {
 
   private:
     struct Gathering {
+        Now began;
         ConnectionId from;
         std::uint64_t correlation_id = 0;
         std::string topic;

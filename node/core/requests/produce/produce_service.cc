@@ -204,7 +204,7 @@ Status ProduceService::produce_record(const Call& call, Topic& topic) {
     if (request.headers || !headers_.empty()) record.headers = &headers_;
     if (!record.key && topic.description.config.compacts) return needs_key(topic);
     if (request.partition && request.key && request.value) {
-        if (Status status = check_key_place(topic, request); !status.ok()) return status;
+        if (Status status = check_key_place(call.now, topic, request); !status.ok()) return status;
     }
     const std::size_t batch_bytes = kBatchHeaderBytes + Coalescer::size_bytes(record);
     if (batch_bytes > topic.description.config.max_batch_bytes) return too_large_for_topic(topic);
@@ -294,27 +294,25 @@ Status ProduceService::produce_batch(const Call& call, Topic& topic, InboundMess
     return {};
 }
 
-Status ProduceService::check_key_place(const Topic& topic, const ProduceRequest& request) {
+Status ProduceService::check_key_place(Now now, const Topic& topic, const ProduceRequest& request) {
     const PartitionHistory counts = counts_to_check(topic.description);
     const ByteView key = request.key.value_or(ByteView());
     const PartitionIndex partition = request.partition.value_or(PartitionIndex{});
     if (counts.empty() || !is_stray_key(key, counts, partition)) return {};
     if (refuses_stray_keys(topic.description.config)) return stray_key_refused(topic, key, partition, false);
-    strays_.on_stray(topic.description.id, partition, key);
+    strays_.on_stray(now, {topic.description.id, partition}, key, false);
     return {};
 }
 
 void ProduceService::report_strays(const Call& call, const Topic& topic, const Partition& partition,
                                    const ClientBatch& batch) {
     if (!names_counts(topic.description.config.grown_from)) return;
-    const auto& [topic_id, index] = partition.id;
     const std::optional<CursorStep>& step = batch.extension.step;
-    if (batch.stray_key && step) strays_.on_stray_copy(call.now, topic_id, index, *batch.stray_key);
-    if (batch.stray_key && !step) strays_.on_stray(topic_id, index, *batch.stray_key);
+    if (batch.stray_key) strays_.on_stray(call.now, partition.id, *batch.stray_key, step.has_value());
     const OriginTable* origins = partition.origins.get();
     if (step && origins != nullptr && origins->find(*step) == nullptr &&
         !origins->cursors_below(partition.end, step->mesh_id, step->topic).empty())
-        strays_.on_new_source(topic_id);
+        strays_.on_new_source(partition.id.topic);
 }
 
 Result<std::optional<Buffer>> ProduceService::amend(const Call& call, const Topic& topic, const ClientBatch& batch,

@@ -78,7 +78,7 @@ class ProduceService final : public Part, public TopicListener {
     Status produce_record(const Call& call, Topic& topic);
     Status produce_batch(const Call& call, Topic& topic, InboundMessage& message, std::size_t frame, std::size_t at);
     // Of a single record whose client has chosen the partition.
-    Status check_key_place(const Topic& topic, const ProduceRequest& request);
+    Status check_key_place(Now now, const Topic& topic, const ProduceRequest& request);
     void report_strays(const Call& call, const Topic& topic, const Partition& partition, const ClientBatch& batch);
     // The batch as it is to be stored, if that differs from what the client has sent.
     Result<std::optional<Buffer>> amend(const Call& call, const Topic& topic, const ClientBatch& batch,
