@@ -117,17 +117,16 @@ std::optional<Piece> PartitionCopy::take_piece(std::uint64_t now_ms, std::uint64
             track_ = CursorTrack({reached->cursor.next, reached->cursor.last_epoch});
             attach(reached->topic_id);
         }
-        writing_.on_success();
     } else if (has_too_many_hops(*piece, route_.source.mesh_id)) {
         missed_ += piece->header.records;
         gap_ms_ = now_ms;
     } else if (piece->header.records != 0) {
         ratio_ = std::min(piece->plain_bytes / piece->body.size() + 1, kMaxExpectedRatio);
         sealed = seal(*piece, verdict.may_leave_gaps);
-    } else if (!is_behind()) {
-        writing_.on_success();
     }
     must_step_ = must_step_ || (is_fork && !track_.id());
+    // Left-out records end a failure only if nothing remains to be sent, or each attempt would reset its pause.
+    if (!sealed && !is_behind() && !owes_step(moment)) writing_.on_success();
     spent_bytes_ += piece->spent_bytes;
     if (spent_bytes_ == batches_.size()) drop_batches();
     return sealed;
