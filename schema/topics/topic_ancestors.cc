@@ -77,9 +77,10 @@ CopiedRange inherited_range(const TopicAncestors& ancestors, PartitionIndex part
 }
 
 std::string format_ancestors_to_fit(TopicAncestors ancestors) {
-    if (ancestors.size() > kMaxAncestors) ancestors.resize(kMaxAncestors);
+    const auto drop_one = [&ancestors] { ancestors.erase(ancestors.end() - (ancestors.size() > 2 ? 2 : 1)); };
+    while (ancestors.size() > kMaxAncestors) drop_one();
     for (std::size_t most = limits::kMaxPastEpochs; format_ancestors(ancestors).size() > kMaxAncestorBytes;) {
-        if (most == 0) ancestors.pop_back();
+        if (most == 0) drop_one();
         most /= 2;
         for (TopicAncestor& ancestor : ancestors) {
             for (PastEpochs& past : ancestor.pasts)

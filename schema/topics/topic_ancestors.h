@@ -48,7 +48,8 @@ using TopicAncestors = std::vector<TopicAncestor>;
 // "MESH:ID:TIME:END.EPOCH,END.EPOCH", with ';' between ancestors. A partition's past precedes its end, with '/'
 // between.
 std::string format_ancestors(const TopicAncestors& ancestors);
-// The same within the limits: it gives up the oldest epochs, and then the oldest ancestors.
+// The same within the limits: it gives up the oldest epochs, and then the oldest ancestors. The very first one
+// stays if two fit, since links name shipped lines after its mesh.
 std::string format_ancestors_to_fit(TopicAncestors ancestors);
 // nullopt if the text is malformed, or exceeds a limit.
 std::optional<TopicAncestors> parse_ancestors(std::string_view text);
