@@ -2,10 +2,11 @@
 
 import json
 import shutil
+import signal
 
 import pytest
 
-from harness import Sedge, wait_until
+from harness import Mesh, Sedge, wait_until
 from harness.users import add_user
 from link_support import (
     LINK_USER,
@@ -267,30 +268,65 @@ def test_an_idle_push_refills_a_deleted_target(site, hub):
     expect(hub, "t", sent)
 
 
-@pytest.mark.parametrize("is_restored", [True, False], ids=["restore", "older disk"])
-def test_lines_that_are_shipped_again_arrive_once(new_node, site, hub, tmp_path, is_restored):
-    def ship(node, end):
-        with (tmp_path / "log").open("ab") as log:
-            log.write(b"".join(line + b"\n" for line in numbered(end - 10, end)))
-        Sedge(node).run("ship", "t", log.name, "--state", tmp_path / "state", "-e")
-        create_link(node, "up", hub, "--push", "t", "--replace")
-        expect(hub, "t", numbered(0, end))
+def ship_ten_lines(node, folder, end):
+    with (folder / "log").open("ab") as log:
+        log.write(b"".join(line + b"\n" for line in numbered(end - 10, end)))
+    Sedge(node).run("ship", "t", log.name, "--state", folder / "state", "-e")
 
+
+def ship_to_hub(node, hub, folder, end):
+    ship_ten_lines(node, folder, end)
+    create_link(node, "up", hub, "--push", "t", "--replace")
+    expect(hub, "t", numbered(0, end))
+
+
+def test_lines_that_are_shipped_again_arrive_once_after_an_older_disk(site, hub, tmp_path):
     Sedge(site).run("topic", "create", "t")
-    ship(site, 10)
-    Sedge(site).run("backup", tmp_path / "backup")
+    ship_to_hub(site, hub, tmp_path, 10)
     site.stop()
     shutil.copytree(site.data, tmp_path / "older")
-    ship(site.start(), 20)
+    ship_to_hub(site.start(), hub, tmp_path, 20)
     site.kill()
-    if is_restored:
-        site = new_node("successor").start()
-        Sedge(site).run("restore", tmp_path / "backup")
-    else:
-        shutil.rmtree(site.data)
-        (tmp_path / "older").rename(site.data)
-        site.start()
-    ship(site, 30)
+    shutil.rmtree(site.data)
+    (tmp_path / "older").rename(site.data)
+    ship_to_hub(site.start(), hub, tmp_path, 30)
+
+
+def test_lines_that_are_shipped_again_arrive_once_after_more_restores_than_a_topic_lists(new_node, site, hub, tmp_path):
+    Sedge(site).run("topic", "create", "t")
+    ship_to_hub(site, hub, tmp_path, 10)
+    for end in range(20, 140, 20):
+        Sedge(site).run("backup", tmp_path / f"backup{end}")
+        ship_to_hub(site, hub, tmp_path, end)
+        site.kill()
+        site = new_node(f"successor{end}").start()
+        Sedge(site).run("restore", tmp_path / f"backup{end}")
+        ship_to_hub(site, hub, tmp_path, end + 10)
+
+
+def test_lines_that_are_shipped_again_arrive_once_while_the_first_copy_is_uncommitted(new_node, site, tmp_path):
+    hubs = Mesh(new_node, 3, options=["--replica-lag", "10m"]).start()
+    hubs.create_topic("t", min_insync="3")
+    hub = hubs.leader("t")
+    follower = next(each for each in hubs.nodes if each is not hub)
+
+    def end_at_hub():
+        return hubs.partition("t", asked=hub)["end"]
+
+    Sedge(site).run("topic", "create", "t")
+    ship_to_hub(site, hub, tmp_path, 10)
+    Sedge(site).run("backup", tmp_path / "backup")
+    follower.process.send_signal(signal.SIGSTOP)
+    ship_ten_lines(site, tmp_path, 20)
+    wait_until(lambda: end_at_hub() == 20, "the leader has the lines")
+    site.kill()
+    successor = new_node("successor").start()
+    Sedge(successor).run("restore", tmp_path / "backup")
+    ship_ten_lines(successor, tmp_path, 30)
+    create_link(successor, "up", hub, "--push", "t", "--replace")
+    wait_for_link(successor, "up", lambda link: end_at_hub() > 20 or link["stall"], "it has sent the lines")
+    follower.process.send_signal(signal.SIGCONT)
+    expect(hub, "t", numbered(0, 30))
 
 
 def test_a_missing_value_is_copied_only_to_a_side_that_cannot_have_deleted_it(site, hub):

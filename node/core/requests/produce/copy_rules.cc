@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "schema/batch/batch_layout.h"
+#include "schema/batch/received_lines.h"
 #include "schema/keys/record_matcher.h"
+#include "schema/topics/shipped_source.h"
 #include "schema/util/little_endian.h"
 
 namespace sedge::node {
@@ -42,11 +44,17 @@ Status check_cursor_owner(const Partition& partition, const CursorStep& step, co
             "can take the cursor over"};
 }
 
-Status check_not_received(const Partition& partition, const ClientBatch& batch, const RequestStamp& sender) {
-    const CopiedRange range = batch.extension.range_at_origin(batch.header.count);
-    if (range.source == 0 || partition.origins == nullptr ||
-        !partition.origins->has_received(range, batch.extension.step.value_or(CursorStep{}), sender.user))
-        return {};
+Status check_not_received(const Partition& partition, const ClientBatch& batch, ByteView bytes,
+                          const RequestStamp& sender) {
+    if (partition.origins == nullptr) return {};
+    const CursorStep step = batch.extension.step.value_or(CursorStep{});
+    const auto has_any = [&](const CopiedRange& range) {
+        return range.source != 0 && partition.origins->has_received(range, step, sender.user);
+    };
+    const std::optional<ShippedLines>& lines = batch.extension.lines;
+    const bool has_lines =
+        lines && !step.mesh_id.starts_with(kShippedSourcePrefix) && count_received_lines(bytes, *lines, has_any) != 0;
+    if (!has_lines && !has_any(batch.extension.range_at_origin(batch.header.count))) return {};
     return {ErrorCode::out_of_order_sequence, "the partition has these records from another copy; nothing was stored"};
 }
 

@@ -19,8 +19,10 @@ bool may_be_copy(ByteView batch);
 std::uint64_t history_term(const Partition& partition, Epoch epoch);
 // not_authorized if the step's cursor belongs to another user.
 Status check_cursor_owner(const Partition& partition, const CursorStep& step, const RequestStamp& sender);
-// out_of_order_sequence if the partition has some of the batch's records through another cursor or another mesh.
-Status check_not_received(const Partition& partition, const ClientBatch& batch, const RequestStamp& sender);
+// out_of_order_sequence if the partition has some of the batch's records through another cursor or another mesh, or
+// the repeated line that a link's batch begins with.
+Status check_not_received(const Partition& partition, const ClientBatch& batch, ByteView bytes,
+                          const RequestStamp& sender);
 // The batch without the records that a link with a key filter has brought before; nullopt if it has none of them.
 std::optional<Buffer> without_received_keys(const Partition& partition, ByteView batch, const RequestStamp& sender);
 // The batch with the sender as its owner; nullopt if it can be stored as it is. A restore keeps the owners.

@@ -267,7 +267,7 @@ Status ProduceService::produce_batch(const Call& call, Topic& topic, InboundMess
         if (auto outcome = conditions_.check(call.now, write, topic, partition)) return std::move(*outcome);
     }
     if (is_copy) {
-        if (auto outcome = compare_cursor(call, topic, partition, *batch)) return std::move(*outcome);
+        if (auto outcome = compare_cursor(call, topic, partition, *batch, bytes)) return std::move(*outcome);
     }
     if (Status status = appender_.open_transactions().admit(partition, header); !status.ok()) return status;
     report_strays(call, topic, partition, *batch);
@@ -331,7 +331,7 @@ Result<std::optional<Buffer>> ProduceService::amend(const Call& call, const Topi
 }
 
 std::optional<Status> ProduceService::compare_cursor(const Call& call, const Topic& topic, Partition& partition,
-                                                     const ClientBatch& batch) {
+                                                     const ClientBatch& batch, ByteView bytes) {
     const CursorStep& step = *batch.extension.step;
     const OriginTable::Position* position = partition.origins == nullptr ? nullptr : partition.origins->find(step);
     const OriginCursor cursor = position == nullptr ? OriginCursor{} : position->cursor;
@@ -356,7 +356,7 @@ std::optional<Status> ProduceService::compare_cursor(const Call& call, const Top
             return reject_by_log(call, partition,
                                  {ErrorCode::out_of_order_sequence,
                                   "the partition may have lost records that the step passes; read its history again"});
-        if (Status status = check_not_received(partition, batch, sender); !status.ok())
+        if (Status status = check_not_received(partition, batch, bytes, sender); !status.ok())
             return reject_by_log(call, partition, std::move(status));
     }
     Status status = check_sparse_end(partition.end, batch.header);

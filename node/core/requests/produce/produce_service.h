@@ -85,7 +85,7 @@ class ProduceService final : public Part, public TopicListener {
                                         ByteView bytes) const;
     // nullopt if the copied batch is to be appended. Otherwise the request is answered, unless this returns an error.
     std::optional<Status> compare_cursor(const Call& call, const Topic& topic, Partition& partition,
-                                         const ClientBatch& batch);
+                                         const ClientBatch& batch, ByteView bytes);
     // The sender as far as cursors have owners, which needs feature level 3.
     RequestStamp cursor_user(RequestStamp sender) const;
     // The partition, once its leader knows what is committed.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "schema/batch/received_lines.h"
 #include "schema/keys/write_rank.h"
 #include "schema/util/owner_hash.h"
 
@@ -102,15 +103,11 @@ std::optional<ShippedLines> lines_of(const BatchPiece& piece, const TopicPair& p
 }
 
 Offset end_of_received_lines(const BatchPiece& piece, const ShippedLines& lines, const ReceiverHistory& history) {
-    Offset end = piece.header.base_offset, in_file = lines.bytes.first;
-    const std::optional<CopiedRange> known = history.first_overlap(lines.bytes, false);
-    if (!known || known->first > in_file) return end;
-    (void)for_each_record(assemble_batch(piece.header, {}, piece.body), [&](Offset offset, const RecordView& record) {
-        in_file = in_file + record.value.value_or(ByteView()).size() + lines.delimiter_bytes;
-        if (in_file <= std::min(known->end, lines.repeated_to)) end = offset + 1;
-        return end > offset;
-    });
-    return end;
+    const auto has_any = [&history](const CopiedRange& bytes) {
+        return history.first_overlap(bytes, false).has_value();
+    };
+    return piece.header.base_offset +
+           count_received_lines(assemble_batch(piece.header, {}, piece.body), lines, has_any);
 }
 
 }  // namespace sedge::gateway::link
