@@ -109,7 +109,8 @@ int run(int argc, char** argv) {
     std::string timeout = "10s";
     auto* timeout_option =
         app.add_option("--timeout", timeout,
-                       "How long to wait for the mesh, such as 500ms or 2m; unless it is given, produce waits 30s for acknowledgements")
+                       "How long to wait for the mesh, such as 500ms or 2m; unless it is given, produce waits 30s for acknowledgements, "
+                       "and backup and restore 60s once they have reached it")
             ->type_name("DURATION")
             ->capture_default_str();
 

@@ -53,7 +53,7 @@ Result<std::vector<std::string>> expand_patterns(Admin& admin, const std::vector
         }
         if (has_match) continue;
         const std::string message = "no topic matches '" + text + "'";
-        if (!waits_for_topics) return Status{ErrorCode::unknown_topic, message + "; see `sedge topic list`"};
+        if (!waits_for_topics) return Status{ErrorCode::unknown_topic, message};
         complain("note: " + message + " yet");
     }
     return std::vector(names.begin(), names.end());

@@ -187,7 +187,8 @@ int link_pause(const Context& context, const LinkArguments& arguments) {
 }
 
 int link_resume(const Context& context, const LinkArguments& arguments) {
-    return alter_link_with(context, {.link = arguments.name, .paused = false}, "resume", "resumed", "is not paused");
+    return alter_link_with(context, {.link = arguments.name, .paused = false}, "resume", "resumed",
+                           "is not paused, and goes on at once");
 }
 
 int link_alter(const Context& context, const LinkArguments& arguments) {

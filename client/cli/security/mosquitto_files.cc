@@ -32,8 +32,7 @@ Status check_imported_name(std::string_view name) {
 
 // "$7$ITERATIONS$SALT$HASH", or "$6$SALT$HASH" before Mosquitto 2.0.
 Result<ScramVerifier> verifier_of_hash(std::string_view text) {
-    if (!text.starts_with('$'))
-        return refusal("the password is not hashed; run `mosquitto_passwd -U` on a copy of the file");
+    if (!text.starts_with('$')) return refusal("the password is not hashed; set it with `sedge user add`");
     text.remove_prefix(1);
     const std::string_view kind = take_until(text, "$");
     if (kind != "6" && kind != "7")
