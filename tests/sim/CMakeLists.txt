@@ -149,8 +149,9 @@ sedge_test(NAME sim.settings_planted_bugs COMMAND sedge-settings-sim --prove --s
 sedge_test(NAME sim.settings_long COMMAND sedge-settings-sim --seeds 3000 --jobs 2)
 sedge_test(NAME sim.settings_early_compaction COMMAND sedge-settings-sim --seed 7301067)
 sedge_test(NAME sim.settings_equal_ranks COMMAND sedge-settings-sim --seed 7202575)
+sedge_test(NAME sim.settings_dialling_rounds COMMAND sedge-settings-sim --seed 6782)
 set_tests_properties(sim.settings sim.settings_planted_bugs sim.settings_long sim.settings_equal_ranks
-                     sim.settings_early_compaction PROPERTIES TIMEOUT 1800 LABELS "sim")
+                     sim.settings_early_compaction sim.settings_dialling_rounds PROPERTIES TIMEOUT 1800 LABELS "sim")
 set_tests_properties(sim.settings_long PROPERTIES PROCESSORS 2)
 sedge_test(NAME sim.settings_small COMMAND sedge-settings-sim --seeds 20)
 set_tests_properties(sim.settings_small PROPERTIES TIMEOUT 900 LABELS "sim-small")

@@ -4,6 +4,7 @@
 #include <array>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "schema/keys/write_rank.h"
@@ -262,12 +263,14 @@ void SettingsRun::put_back_later(Site& site) {
 SettingsRun::Values SettingsRun::agree() {
     Values values;
     std::string why;
-    std::uint64_t ends = UINT64_MAX;
+    // A link that dials for its rounds may be connecting at every second look.
+    std::uint64_t agreed_ends = UINT64_MAX;
     const auto is_still = [&] {
-        const std::uint64_t before = ends;
+        std::uint64_t ends = 0;
         why = disagreement(values, ends);
-        if (why.empty() && ends != before) why = "keys keep being stored although nobody writes";
-        if (ends != UINT64_MAX && ends > 2'000 * (written_ + 10)) violated("the logs grow without an end");
+        if (why.empty() && std::exchange(agreed_ends, ends) != ends)
+            why = "keys keep being stored although nobody writes";
+        if (ends > 2'000 * (written_ + 10)) violated("the logs grow without an end");
         return why.empty();
     };
     const bool has_agreed = world_.until(is_still, kAgreeWithinUs, kStillForUs);
