@@ -41,6 +41,9 @@ class FarSocket {
     virtual bool was_testing() const { return false; }
     // The far side has said that it will not respond before this monotonic time.
     virtual std::uint64_t throttled_until_ms() const { return 0; }
+    // True once after the socket has replaced a connection by itself, and has begun to read over it. The response comes
+    // in a later poll(), and may be of a source that was put back.
+    virtual bool take_reopened_source() { return false; }
     // For a socket that has work of its own. True if it then has a response or a failure.
     virtual bool poll(Moment& /*moment*/) { return false; }
 };

@@ -37,6 +37,10 @@ class Flow {
     void doubt_targets() {
         for (auto& [name, topic] : topics_) topic.doubt_target();
     }
+    // The source may have been put back.
+    void lose_positions() {
+        for (const auto& copy : copies_) copy->lose_position();
+    }
     // The far side is another mesh than before.
     void forget_topics();
 

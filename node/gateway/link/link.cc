@@ -86,6 +86,10 @@ void Link::poll(Moment& moment, const Backlogs& rivals, const All& all) {
     if (!system_ && reporter_.poll(moment))
         reporter_.report(moment, status(moment.now_ms(), moment.now_ms()), site_reporters(all));
     uplink_.send(moment, oversize_bytes);
+    if (auto& pull = flows_[1]; pull && uplink_.take_reopened_source()) {
+        pull->lose_positions();
+        moment.wake_at(moment.now_ms());
+    }
     // Only a new connection gets rid of what is queued, and it begins with a small window.
     if (is_clogged && uplink_.is_ready() && !uplink_.is_throttled(moment.now_ms())) {
         uplink_.close();

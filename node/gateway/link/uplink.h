@@ -37,6 +37,8 @@ class Uplink {
     void send(Moment& moment, std::uint64_t oversize_bytes);
     void close();
     void end_pause() { redial_ms_ = 0; }
+    // See FarSocket.
+    bool take_reopened_source() { return socket_ && socket_->take_reopened_source(); }
 
     // True until the far side has had time to respond after a pause that it has announced.
     bool is_throttled(std::uint64_t now_ms) const;

@@ -97,13 +97,13 @@ void KafkaClient::poll(Moment& moment) {
     now_ms_ = moment.now_ms();
     while (!paused_.empty() && paused_.begin()->first <= now_ms_) run(paused_.extract(paused_.begin()).mapped());
     for (auto each = connections_.begin(); each != connections_.end() && !failure_;) {
-        BrokerConnection& connection = each->second;
+        BrokerConnection& connection = each->second.broker;
         connection.poll(moment);
         // Brokers close connections that have long been idle.
         const bool was_spare =
             connection.failure() && connection.failure()->reason == "unreachable" && connection.is_idle();
         if (!was_spare) failure_ = failure_ ? failure_ : connection.failure();
-        has_lost_connection_ = has_lost_connection_ || was_spare;
+        if (was_spare) ++losses_;
         each = was_spare ? connections_.erase(each) : std::next(each);
     }
     if (!paused_.empty()) moment.wake_at(paused_.begin()->first);
@@ -111,7 +111,7 @@ void KafkaClient::poll(Moment& moment) {
 
 std::uint64_t KafkaClient::bytes_moved() {
     std::uint64_t bytes = 0;
-    for (auto& [place, connection] : connections_) bytes += connection.bytes_moved();
+    for (auto& [place, connection] : connections_) bytes += connection.broker.bytes_moved();
     return bytes;
 }
 
@@ -126,7 +126,12 @@ void KafkaClient::call_at(const std::string& endpoint, Lane lane, BrokerCall cal
                                                      " connections to Kafka; split its topics"};
         return;
     }
-    connections_.try_emplace({endpoint, lane}, access_, endpoint).first->second.start(std::move(call));
+    Connection& connection = connections_.try_emplace({endpoint, lane}, access_, endpoint, losses_).first->second;
+    if (call.key == ApiKey::fetch && connection.earlier_losses > checked_losses_) {
+        checked_losses_ = losses_;
+        has_reopened_source_ = true;
+    }
+    connection.broker.start(std::move(call));
 }
 
 // --- Metadata ---
@@ -149,7 +154,7 @@ void KafkaClient::refresh(const std::optional<std::vector<std::string>>& names, 
 }
 
 void KafkaClient::on_metadata(const KafkaFields& response, bool is_listing) {
-    const BrokerConnection& first = connections_.at({first_endpoint_, Lane::work});
+    const BrokerConnection& first = connections_.at({first_endpoint_, Lane::work}).broker;
     for (const ApiKey key : {ApiKey::produce, ApiKey::fetch, ApiKey::offset_fetch, ApiKey::find_coordinator,
                              ApiKey::init_producer_id, ApiKey::add_partitions_to_txn, ApiKey::add_offsets_to_txn,
                              ApiKey::end_txn, ApiKey::txn_offset_commit, ApiKey::describe_configs}) {

@@ -67,7 +67,10 @@ class KafkaClient {
     const std::optional<LinkStall>& failure() const { return failure_; }
     std::uint64_t bytes_moved();
     // Whether an idle connection has ended since the last call.
-    bool take_lost_connection() { return std::exchange(has_lost_connection_, false); }
+    bool take_lost_connection() { return std::exchange(reported_losses_, losses_) != losses_; }
+    // Whether, since the last call, a fetch has begun on a connection that was opened after such an end. One that has
+    // outlived the end proves that the cluster has kept running.
+    bool take_reopened_source() { return std::exchange(has_reopened_source_, false); }
     std::uint64_t throttled_until_ms() const { return access_.throttled_until_ms; }
 
     // Reads the brokers and these topics; with nullopt all topics that the link pulls.
@@ -87,6 +90,13 @@ class KafkaClient {
     void ask(CoordinatorCall call);
 
   private:
+    struct Connection {
+        Connection(BrokerAccess& access, const std::string& endpoint, std::uint64_t losses)
+            : broker(access, endpoint), earlier_losses(losses) {}
+
+        BrokerConnection broker;
+        std::uint64_t earlier_losses;
+    };
     struct Errand {
         CoordinatorCall call;
         std::uint64_t until_ms = 0, pause_ms = 0;
@@ -99,10 +109,12 @@ class KafkaClient {
 
     BrokerAccess& access_;
     const std::string first_endpoint_;
-    std::map<std::pair<std::string, Lane>, BrokerConnection> connections_;
+    std::map<std::pair<std::string, Lane>, Connection> connections_;
     std::uint64_t now_ms_ = 0;
     std::optional<LinkStall> failure_;
-    bool has_lost_connection_ = false;
+    // Of idle connections: all, those that the push knows of, and those before the pull's last check of its source.
+    std::uint64_t losses_ = 0, reported_losses_ = 0, checked_losses_ = 0;
+    bool has_reopened_source_ = false;
 
     std::string cluster_id_;
     std::map<ApiKey, int> versions_;

@@ -28,6 +28,7 @@ class KafkaSystem::Socket final : public Translator {
     std::uint64_t bytes_moved() override { return client_.bytes_moved(); }
     std::optional<LinkStall> failure() override { return client_.failure(); }
     std::uint64_t throttled_until_ms() const override { return client_.throttled_until_ms(); }
+    bool take_reopened_source() override { return client_.take_reopened_source(); }
 
   private:
     void on_request(const Request& request, Buffer body) override;
