@@ -50,6 +50,8 @@ class KafkaProducer {
 
     // Requires that the client knows the partitions' leaders. `on_shipped` gets one call for each shipment.
     void ship(const std::vector<Shipment>& shipments, std::size_t max_request_bytes, const OnShipped& on_shipped);
+    // A target that was made anew no longer knows this producer, so the next batch of each partition goes alone.
+    void doubt_sequences() { sequenced_.clear(); }
 
   private:
     using Load = std::map<std::string, std::map<PartitionIndex, Shipment>>;  // of one request

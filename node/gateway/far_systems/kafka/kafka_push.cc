@@ -72,12 +72,14 @@ void KafkaPush::answer_questions() {
     for (const BooksQuestion& question : std::exchange(questions_, {})) {
         if (!memory_.cursors.need()) {
             answers_.reject(question.correlation_id, memory_.cursors.error());
-        } else if (queue_.has_pieces_of(question.sources.front())) {
+        } else if (queue_.has_pieces_of(question.sources.front()) || being_read_.contains(question.sources.front())) {
             questions_.push_back(question);
         } else {
             queue_.close(question.sources.front());
+            being_read_.insert(question.sources.front());
             books_.read(question, producer_->is_transactional(),
                         [this, question, session = session_](const auto& books, bool was_forgotten) {
+                            being_read_.erase(question.sources.front());
                             if (!books.ok()) return answers_.reject(question.correlation_id, books.status());
                             if (session != session_ || queue_.has_pieces_of(question.sources.front()))
                                 return questions_.push_back(question);
@@ -99,6 +101,7 @@ void KafkaPush::answer(const BooksQuestion& question, const std::vector<CursorBo
     } else if (!memory_.settled.contains(source)) {
         memory_.in_doubt.insert(source);
     }
+    producer_->doubt_sequences();
     queue_.begin_source(source, books.front());
     answers_.respond(question.correlation_id, response);
 }
@@ -140,9 +143,9 @@ void KafkaPush::on_produce(std::uint64_t correlation_id, const ProduceRequest& r
         return Status{ErrorCode::record_too_large,
                       "the service takes requests of " + std::to_string(profile.max_message_bytes) + " bytes"};
     };
-    // The cluster may have come back with an empty target. Without a transaction, this piece would then stay before the
-    // records that refill it.
-    if (is_open_ && !producer_->is_transactional() && !round_ && waiting_.empty() && client_.take_lost_connection())
+    // The cluster may have come back with an empty target. This piece would then stay before the records that refill
+    // it, or its cursor would pass for theirs.
+    if (is_open_ && !round_ && waiting_.empty() && client_.take_lost_connection())
         queue_.fail_all({ErrorCode::busy, "a connection has ended"});
     const PieceQueue::Piece piece = queue_.admit(client_.now_ms(), correlation_id, request, std::move(batch), screen);
     if (!piece) return;

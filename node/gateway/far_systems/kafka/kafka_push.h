@@ -86,6 +86,8 @@ class KafkaPush {
     KafkaCatalogue catalogue_{client_, answers_};
     FarBooks books_;
     std::vector<BooksQuestion> questions_;
+    // Two readings of one source would both meet a loss, and the second would take it for a new one.
+    std::set<std::uint64_t> being_read_;
     std::unique_ptr<KafkaProducer> producer_;
     std::uint64_t session_ = 0, session_timeout_ms_ = 0;
     bool is_open_ = false, must_abort_ = false;
