@@ -167,7 +167,12 @@ sedge_test(NAME sim.far_long COMMAND sedge-far-sim --seeds 2000 --jobs 2)
 sedge_test(NAME sim.far_silent_connection COMMAND sedge-far-sim --seed 7206927)
 sedge_test(NAME sim.far_false_gap COMMAND sedge-far-sim --seed 7102089)
 sedge_test(NAME sim.far_emptied_while_idle COMMAND sedge-far-sim --seed 1419)
+sedge_test(NAME sim.far_put_back_between_requests COMMAND sedge-far-sim --seed 631)
+sedge_test(NAME sim.far_emptied_between_requests COMMAND sedge-far-sim --seed 1681)
+sedge_test(NAME sim.far_loss_read_twice COMMAND sedge-far-sim --seed 7201)
+sedge_test(NAME sim.far_forgotten_producer COMMAND sedge-far-sim --seed 18801)
 set_tests_properties(sim.far sim.far_planted_bugs sim.far_long sim.far_false_gap sim.far_silent_connection sim.far_emptied_while_idle
+                     sim.far_put_back_between_requests sim.far_emptied_between_requests sim.far_loss_read_twice sim.far_forgotten_producer
                      PROPERTIES TIMEOUT 1800 LABELS "sim")
 set_tests_properties(sim.far_long PROPERTIES PROCESSORS 2)
 sedge_test(NAME sim.far_small COMMAND sedge-far-sim --seeds 30)

@@ -112,6 +112,15 @@ void FarNet::end(Connection& connection) {
     if (connection.wake) connection.wake();
 }
 
+bool FarNet::is_idle() const {
+    const auto is_open = [](const Shared& each) { return each->wake && !each->is_dead; };
+    const auto is_busy = [&](const Shared& each) {
+        const std::uint64_t response_us = each->arrival_us[Line::down];
+        return is_open(each) && (response_us < each->arrival_us[Line::up] || response_us >= time_.clock.now_us());
+    };
+    return std::ranges::any_of(connections_, is_open) && std::ranges::none_of(connections_, is_busy);
+}
+
 void FarNet::go_down(std::uint64_t duration_us) {
     time_.note("the line is silent for " + std::to_string(duration_us / 1'000) + " ms");
     time_.mark("silent lines");

@@ -38,6 +38,9 @@ class FarNet {
     std::unique_ptr<gateway::link::FarWorld> make_world(std::function<void()> wake,
                                                         std::vector<std::string> dropped_filters);
 
+    // Some connections are open, and on each the server has had the last word.
+    bool is_idle() const;
+
     void reshape(const LineShape& shape) { shape_ = shape; }
     // All connections die silently, and so do new ones for that long.
     void go_down(std::uint64_t duration_us);

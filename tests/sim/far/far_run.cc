@@ -91,6 +91,9 @@ void FarRun::run() {
     if (random_.one_in(2)) {
         outlast_far_memory();
     } else {
+        // No request fails then, so only the new connections show that something has happened.
+        const auto is_idle = [this] { return net_.is_idle(); };
+        if (random_.one_in(2) && world_.until(is_idle, 2 * kFarLookUs, 2'000)) time_.mark("losses between requests");
         side_->lose_state(net_);
         is_calm_ = false;
         write_later();
@@ -313,6 +316,7 @@ std::span<const std::string_view> far_marks() {
                                                                   "sessions without their filters",
                                                                   "targets made anew",
                                                                   "sources put back",
+                                                                  "losses between requests",
                                                                   "throttled connections",
                                                                   "commits in doubt",
                                                                   "garbled responses"});
