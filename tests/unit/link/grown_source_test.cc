@@ -50,7 +50,7 @@ class GrowingSource {
     };
 
     void write_one(const std::string& key) {
-        Buffer value(8 * random_.magnitude(1, 200));
+        Buffer value(8 * static_cast<std::size_t>(random_.magnitude(1, 200)));
         for (std::size_t at = 0; at < value.size(); at += 8) store_le(value, at, random_.next());
         BatchBuilder builder;
         builder.add(rig.time.clock.wall_ms(), as_bytes(key), ByteView(value));
