@@ -94,7 +94,7 @@ void DisasterRun::create_topic(Site& site) {
 }
 
 void DisasterRun::create_link() {
-    (pushes_ ? link_.push : link_.pull) = {random_.one_in(2) ? "t" : "t*"};
+    (pushes_ ? link_.push : link_.pull).assign(1, random_.one_in(2) ? "t" : "t*");
     if (random_.one_in(3)) link_.keys = {"alarm/#"};
     link_.keep_until_sent = pushes_ && random_.one_in(3);
     world_.ask(site_, CreateLinkRequest{link_});

@@ -130,7 +130,7 @@ RouteRun::Edge& RouteRun::add_edge(Site& from, Site& to, bool pushes) {
     const auto has_same_owner = [&](const Edge& each) { return &each.owner() == (pushes ? &from : &to); };
     LinkDefinition link{"link" + std::to_string(std::ranges::count_if(edges_, has_same_owner)),
                         {(pushes ? to : from).name() + ":1"}};
-    (pushes ? link.push : link.pull) = {std::string(kRoutedTopic)};
+    (pushes ? link.push : link.pull).assign(1, std::string(kRoutedTopic));
     link.keep_until_sent = pushes && random_.one_in(3);
     link.every_ms = time_.draw_every_ms();
     return edges_.emplace_back(Edge{&from, &to, link});
