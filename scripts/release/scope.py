@@ -10,13 +10,16 @@ _TESTS_OF_PROGRAMS = (
 # Of node/io, the simulators include the journal's interface and link nothing.
 _NOT_SIMULATED = (*_TESTS_OF_PROGRAMS, *_BENCHMARKS, "tests/unit", "tests/fuzz", "node/io/*.cc", "node/node.cc")
 _NOT_IN_LINK_WORLD = (*_NOT_SIMULATED, "node/gateway/http_api", "node/gateway/zmq_plain")
+# The other simulators share the links' world, but not its scenarios.
+_LINK_SCENARIOS = "tests/sim/link/*_run.*"
 
 _UNUSED: dict[str, tuple[str, ...]] = {
-    "sim": (*_NOT_IN_LINK_WORLD, "client", "tests/sim/mqtt"),
-    "sim.node": (*_NOT_SIMULATED, "client", "node/gateway", "tests/sim/mqtt"),
-    "sim.mesh": (*_NOT_SIMULATED, "client", "node/gateway", "tests/sim/mqtt"),
-    "sim.mqtt": _NOT_IN_LINK_WORLD,
-    "sim.ship": (*_NOT_SIMULATED, "node/gateway", "tests/sim/mqtt"),
+    "sim": (*_NOT_IN_LINK_WORLD, "client", "tests/sim/mqtt", _LINK_SCENARIOS),
+    "sim.links": (*_NOT_IN_LINK_WORLD, "client", "tests/sim/mqtt"),
+    "sim.node": (*_NOT_SIMULATED, "client", "node/gateway", "tests/sim/mqtt", _LINK_SCENARIOS),
+    "sim.mesh": (*_NOT_SIMULATED, "client", "node/gateway", "tests/sim/mqtt", _LINK_SCENARIOS),
+    "sim.mqtt": (*_NOT_IN_LINK_WORLD, _LINK_SCENARIOS),
+    "sim.ship": (*_NOT_SIMULATED, "node/gateway", "tests/sim/mqtt", _LINK_SCENARIOS),
     "fuzz": (*_TESTS_OF_PROGRAMS, *_BENCHMARKS),
     "bench": _IN_PROCESS_TESTS,
     **dict.fromkeys(("soak", "interop", "franz_go", "languages"), (*_IN_PROCESS_TESTS, *_BENCHMARKS)),
