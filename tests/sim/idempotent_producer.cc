@@ -114,11 +114,11 @@ void IdempotentProducer::on_refusal(std::size_t index, ErrorCode code) {
         case ErrorCode::out_of_order_sequence:
             if (batch.sent_as_oldest && must_be_known()) violated("the oldest batch of a producer is refused as out of order");
             if (batch.sent_as_oldest) return begin_anew(random_.one_in(2));
-            return send_again();
+            return send_again(index);
         case ErrorCode::unknown_producer:
             if (batch.sent_as_oldest && must_be_known()) violated("a producer with acknowledged records is forgotten");
             if (batch.sent_as_oldest) return begin_anew(false);
-            return send_again();
+            return send_again(index);
         case ErrorCode::stale_producer_epoch: return begin_anew(false);
         case ErrorCode::unknown_topic:
         case ErrorCode::unknown_partition:

@@ -60,8 +60,9 @@ class IdempotentProducer : public Client {
     void step();
     void add_batch();
     void send_pending();
-    void send_again() {
-        for (Batch& batch : batches_) batch.id = 0;
+    // A refusal can overtake the acknowledgement of an earlier batch every time, so that one must still count.
+    void send_again(std::size_t from = 0) {
+        for (std::size_t i = from; i < batches_.size(); ++i) batches_[i].id = 0;
     }
     void seal(Batch& batch);
     // A new identity (or a new epoch of the old one): what is not acknowledged is numbered anew.
