@@ -38,7 +38,7 @@ struct Chunk {
     std::optional<Lineage> lineage;  // in the answer to Follow
     std::uint32_t frames = 0;
     std::uint64_t round = 0;         // comes back in Progress: then the follower was still in this epoch, see leader_lease.h
-    Buffer producers{};              // with `lineage`, for an empty log: its Inheritance, see checkpoint.h. Feature level 2
+    Buffer producers{};              // with `lineage`, for a log that is empty or goes on at `start`: its Inheritance, see checkpoint.h. Feature level 2
     std::optional<CompactionMark> mark{};  // if `base` is below its `rewritten_to`. Feature level 2
 };
 

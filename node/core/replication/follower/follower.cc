@@ -154,8 +154,9 @@ bool Follower::rejoin(Now now, Partition& partition, const Chunk& chunk) {
     const Offset committed = std::max(partition.high_watermark, std::min(rewritten_to(partition), partition.end));
     const bool cannot_continue = common < std::max({chunk.start, partition.start, committed});
     // Producers and cursors are stored together with a new log id, so that no log joins the ISR without them.
-    const bool lacks_producers = is_empty && !chunk.producers.empty() && partition.producers.size() == 0 &&
-                                 partition.origins == nullptr &&
+    // The leader vouches only for those before its start.
+    const bool knows_none = partition.producers.size() == 0 && partition.origins == nullptr;
+    const bool lacks_producers = is_empty && (chunk.base > chunk.start || (knows_none && !chunk.producers.empty())) &&
                                  !partition.role->chosen()->in_sync(own_replica(options_, partition));
     if (log.is_damaged || cannot_continue || lacks_producers || (is_empty && chunk.base != partition.end)) {
         begin_log(now, partition, chunk);

@@ -94,21 +94,21 @@ void Leader::on_follow(Now now, Partition& partition, NodeId from, std::uint64_t
     Offset common = rejoin_offset(partition, follow);
     // On a slow link a second copy of the records would delay the response further, so only the history is sent again.
     if (follower.is_repeated(now.monotonic_ms, follow.log, nonce, common) && partition.log->lost.empty())
-        return stream_.repeat_history(from, partition, follower, producers_for(partition, follow));
+        return stream_.repeat_history(from, partition, follower, producers_for(partition, follow, common));
     // A follower that has restarted may have lost records that it acknowledged before.
     if (!follower.was_requested_by(nonce)) leader.replicas.on_follower_restarted({from, follow.log}, common);
     if (follow.lineage.steps().empty())
         partition.role->intact.on_copy_from_start(partition.role->placement(), {from, follow.log});
     std::vector<SharedBytes> lost = lost_batches_below(partition, common);
     follower.begin_probing(now.monotonic_ms, follow.log, nonce, common);
-    stream_.send_history(from, partition, follower, std::move(lost), producers_for(partition, follow));
+    stream_.send_history(from, partition, follower, std::move(lost), producers_for(partition, follow, common));
     stream_.queue(partition);
 }
 
 // An empty log begins at the leader's start offset, so it cannot learn from the records who produced before it, or
-// the cursors of the copies there.
-Buffer Leader::producers_for(const Partition& partition, const Follow& follow) const {
-    if (!follow.lineage.steps().empty()) return {};
+// the cursors of the copies there. Any response that continues from there may reach a log that has since begun anew.
+Buffer Leader::producers_for(const Partition& partition, const Follow& follow, Offset common) const {
+    if (!follow.lineage.steps().empty() && common > partition.start) return {};
     // A new mesh takes seconds to agree on the level that all its nodes have.
     if (cluster_.feature_level() < kFeatureLevel2 && lowest_feature_level(cluster_.members()) < kFeatureLevel2)
         return {};

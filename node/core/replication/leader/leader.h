@@ -32,7 +32,7 @@ class Leader {
 
   private:
     bool cannot_commit(Now now, const Partition& partition) const;
-    Buffer producers_for(const Partition& partition, const Follow& follow) const;
+    Buffer producers_for(const Partition& partition, const Follow& follow, Offset common) const;
     void advance_high_watermark(Now now, Partition& partition);
 
     const BrokerOptions& options_;
