@@ -146,7 +146,7 @@ void UncleanRecovery::request_logs(Now now, const PartitionId& id, const Registe
             standing_of(topic->description, id.partition, recovery.lost->placement, each.facts.name);
         const bool is_in_isr = std::ranges::count(recovery.lost->isr, each.id, &Replica::node) > 0 &&
                                keeps(topic->description, id.partition, each.facts.name);
-        if (!each.is_living() || (standing == Standing::outsider && !is_in_isr)) continue;
+        if (!each.is_living() || (!takes_part(standing, false) && !is_in_isr)) continue;
         if (each.id == options_.node_id) {
             recovery.logs[each.id] = state_of(*topic->partitions[id.partition.value]);
         } else {

@@ -56,7 +56,8 @@ bool IsrManager::may_join(const TopicDescription& topic, const Partition& partit
     if (role.placement() == 0 && switched_at == 0) return true;
     const auto progress = role.leader().followers.find(node);
     return progress != role.leader().followers.end() && progress->second.placement() >= role.placement() &&
-           standing_of(topic, partition.id.partition, switched_at, cluster_.name_of(node)) != Standing::outsider;
+           takes_part(standing_of(topic, partition.id.partition, switched_at, cluster_.name_of(node)),
+                      !partition.log->damage.empty());
 }
 
 void IsrManager::shrink(Now now, Partition& partition, Replica replica) {

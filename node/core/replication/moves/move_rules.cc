@@ -14,7 +14,8 @@ Standing standing_of(const TopicDescription& topic, PartitionIndex partition, st
     const bool was_replica =
         std::cmp_less(std::ranges::find(move->holders, node) - move->holders.begin(), move->before);
     if (std::ranges::count(move->target, node) > 0) return was_replica ? Standing::replica : Standing::newcomer;
-    return was_replica && switched_at < move->version ? Standing::replica : Standing::outsider;
+    if (switched_at >= move->version) return Standing::outsider;
+    return was_replica ? Standing::replica : Standing::spare;
 }
 
 std::vector<std::string> candidates_of(const TopicDescription& topic, PartitionIndex partition) {

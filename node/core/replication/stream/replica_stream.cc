@@ -231,11 +231,10 @@ std::optional<ReplicaStream::Recipient> ReplicaStream::recipient_for(const Parti
     });
     if (is_awaited) return Recipient{node, &progress};
     const TopicDescription& topic = catalogue_.find(partition.id.topic)->description;
-    switch (standing_of(topic, partition.id.partition, replicas.chosen().placement, cluster_.name_of(node))) {
-        case Standing::replica: return Recipient{node, &progress};
-        case Standing::outsider: return std::nullopt;
-        case Standing::newcomer: break;
-    }
+    const Standing standing =
+        standing_of(topic, partition.id.partition, replicas.chosen().placement, cluster_.name_of(node));
+    if (!takes_part(standing, !partition.log->damage.empty())) return std::nullopt;
+    if (standing == Standing::replica) return Recipient{node, &progress};
     const std::uint64_t rate = move_of(topic, partition.id.partition)->rate;
     return Recipient{node, &progress, rate != 0 ? rate : options_.move_bytes_per_second};
 }

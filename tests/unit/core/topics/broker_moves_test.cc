@@ -1,4 +1,5 @@
 // Partitions move between the nodes of a mesh in memory.
+#include "node/core/base/mesh_limits.h"
 #include "node/core/log/topic/placement.h"
 #include "node/core/replication/moves/move_driver.h"
 #include "tests/unit/core/support/secured_mesh.h"
@@ -220,6 +221,45 @@ TEST_CASE("a new replica knows the producers whose records have expired", "[brok
     CHECK(repeated.duplicate);
     CHECK(repeated.offset == Offset{1});
     CHECK(body_of<ProduceResponse>(produce(2)).offset == Offset{2});
+}
+
+TEST_CASE("a replica that begins anew knows the expired producers, also if its request was answered twice",
+          "[broker_moves]") {
+    MovingMesh mesh(3, 2, 3, {{"retention", "1s"}, {"min_insync", "1"}});
+    mesh.move_and_settle({"a", "b"});
+    const auto produce = [&](std::uint32_t sequence) {
+        return mesh.ask(2, batch_request("t"), make_batch({"x"}, {7, 0, sequence}));
+    };
+    REQUIRE(MeshShell::error(produce(0)) == ErrorCode::ok);
+    mesh.kill(1);
+    REQUIRE(MeshShell::error(produce(1)) == ErrorCode::ok);
+    REQUIRE(mesh.until([&] { return mesh.view(0, "t").value().start == Offset{2}; }));
+    mesh.start(1);
+    REQUIRE(mesh.until([&] { return mesh.view(1, "t").value().epoch == mesh.view(0, "t").value().epoch; }));
+    mesh.paused.insert(0);
+    mesh.pass(2 * mesh_limits::kAskAgainMs);
+    mesh.paused.clear();
+    mesh.move_and_settle({"b"});
+    CHECK(body_of<ProduceResponse>(produce(1)).duplicate);
+}
+
+TEST_CASE("a redirected move goes on from the replica that it has left out, if the leader cannot be repaired",
+          "[broker_moves]") {
+    MovingMesh mesh(4, 1);
+    mesh.fill(3);
+    mesh.node(3).is_stalled = true;
+    REQUIRE(MeshShell::error(mesh.move({"a", "b", "d"})) == ErrorCode::ok);
+    REQUIRE(mesh.until([&] { return mesh.log(1, "t").size() == 3; }));
+    mesh.node(0).damaged.emplace(mesh.view(0, "t").value().id, 1);
+    mesh.node(0).can_repair = false;
+    mesh.node(3).is_stalled = false;
+    mesh.kill(1);
+    mesh.restart(0);
+    REQUIRE(MeshShell::error(mesh.move({"c"})) == ErrorCode::ok);
+    REQUIRE(mesh.until([&] { return mesh.has_problem("records_damaged"); }));
+    mesh.start(1);
+    REQUIRE(mesh.settles_on({"c"}));
+    CHECK(values_of(mesh.ask(0, fetch_request("t", 0))).size() == 3);
 }
 
 TEST_CASE("a log without replicas moves with its skipped offsets, and with damage that is given up", "[broker_moves]") {
