@@ -10,12 +10,14 @@ sedge_test(NAME sim.long COMMAND sedge-sim --seeds 60 --from 50000 --steps 40000
 sedge_test(NAME sim.determinism COMMAND sedge-sim --repeat --seeds 20)
 # What a failing seed tells to type.
 sedge_test(NAME sim.replay COMMAND sedge-sim --seed 1 --steps 3000 --verbose)
+# With linger, a refusal overtakes the acknowledgement of an earlier batch at every try.
+sedge_test(NAME sim.overtaken_acknowledgement COMMAND sedge-sim --seed 16726 --steps 3000)
 sedge_test(NAME sim.planted_bugs COMMAND sedge-sim --prove --seeds 400)
 # For builds with sanitizers, which are ten times slower.
 sedge_test(NAME sim.small COMMAND sedge-sim --seeds 200)
 set_tests_properties(sim.small PROPERTIES TIMEOUT 900 LABELS "sim-small")
 set_tests_properties(sim.seeds sim.long PROPERTIES PROCESSORS 2)
-set_tests_properties(sim.seeds sim.long sim.determinism sim.replay sim.planted_bugs PROPERTIES TIMEOUT 900 LABELS "sim")
+set_tests_properties(sim.seeds sim.long sim.determinism sim.replay sim.overtaken_acknowledgement sim.planted_bugs PROPERTIES TIMEOUT 900 LABELS "sim")
 
 # Meshes of several nodes.
 file(GLOB_RECURSE mesh_sources CONFIGURE_DEPENDS mesh/*.cc)
@@ -52,9 +54,11 @@ sedge_test(NAME sim.fault_01_lying_disk COMMAND sedge-mesh-sim --scenario lying_
 sedge_test(NAME sim.wrong_clock COMMAND sedge-mesh-sim --scenario wrong_clock --seeds 30)
 # Replicas that are damaged in different places.
 sedge_test(NAME sim.rot COMMAND sedge-mesh-sim --scenario rot --seeds 40)
+# A damaged acceptor copies a vote that was never chosen.
+sedge_test(NAME sim.copied_vote COMMAND sedge-mesh-sim --seed 11417)
 # Partitions that go quiet between faults.
 sedge_test(NAME sim.idle COMMAND sedge-mesh-sim --scenario idle --seeds 60)
-set_tests_properties(sim.idle sim.fault_01_lying_disk sim.wrong_clock sim.rot PROPERTIES TIMEOUT 600 LABELS "sim")
+set_tests_properties(sim.idle sim.fault_01_lying_disk sim.wrong_clock sim.rot sim.copied_vote PROPERTIES TIMEOUT 600 LABELS "sim")
 
 # The stream port fails, and the two lanes of replication overtake each other.
 foreach(scenario blocked_stream overtaking)

@@ -78,6 +78,7 @@ void MeshLosses::damage_memory(std::size_t victim) {
     for (const auto& [partition, log] : world_.nodes[victim]->disk().log_ids()) world_.incomplete_logs.insert(log);
     world_.nodes[victim]->loses_promise = true;
     world_.known_topics.on_old_disk(world_.nodes[victim]->id());
+    world_.ledger.on_copied(victim);  // before it is replaced, the silent acceptor may copy a vote that it had passed
     world_.ledger.on_wiped(victim);
     faults_.restart_later(victim);
 }
