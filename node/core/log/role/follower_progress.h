@@ -50,6 +50,9 @@ class FollowerProgress {
     bool is_repeated(std::uint64_t now_ms, LogId log, std::uint64_t nonce, Offset common_end) const;
     // The incarnation `nonce` follows with `log`, which continues at `from`.
     void begin_probing(std::uint64_t now_ms, LogId log, std::uint64_t nonce, Offset from);
+    // Until its next report it gets no records. It would drop them while it sets its own aside.
+    void await_truncation() { awaits_truncation_ = true; }
+    bool awaits_truncation() const { return awaits_truncation_ && state_ == State::probing; }
     void on_report(std::uint64_t now_ms, const Progress& report);
     // Removes the oldest chunk in flight if it ends by `end`, and returns its bytes.
     std::optional<std::size_t> take_acknowledged(Offset end);
@@ -120,6 +123,7 @@ class FollowerProgress {
     Lane lane_ = Lane::peer;
     std::uint64_t keeps_lane_until_ms_ = 0;
     std::uint64_t resend_after_ms_ = 0;
+    bool awaits_truncation_ = false;
     bool waits_for_window_ = false;
     bool is_throttled_ = false;
     bool is_reading_ = false;

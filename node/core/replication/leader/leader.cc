@@ -101,6 +101,7 @@ void Leader::on_follow(Now now, Partition& partition, NodeId from, std::uint64_t
         partition.role->intact.on_copy_from_start(partition.role->placement(), {from, follow.log});
     std::vector<SharedBytes> lost = lost_batches_below(partition, common);
     follower.begin_probing(now.monotonic_ms, follow.log, nonce, common);
+    if (follow.end > common) follower.await_truncation();
     stream_.send_history(from, partition, follower, std::move(lost), producers_for(partition, follow, common));
     stream_.queue(partition);
 }

@@ -127,7 +127,8 @@ void ReplicaStream::send_new_records(Now now, Partition& partition) {
 // Chooses the lane for the follower's next records. False if it cannot be sent any now.
 bool ReplicaStream::prepare(Now now, const Partition& partition, const Recipient& recipient) {
     FollowerProgress& progress = *recipient.progress;
-    if (progress.is_reading() || progress.next() >= partition.end || !has_window(recipient.node, partition, progress))
+    if (progress.awaits_truncation() || progress.is_reading() || progress.next() >= partition.end ||
+        !has_window(recipient.node, partition, progress))
         return false;
     if (allowance(now, partition, recipient) == 0) return false;
     const bool is_live = is_in_isr(partition, recipient.node, progress) && publisher_.is_open(recipient.node);

@@ -39,6 +39,33 @@ TEST_CASE("a follower that has received a record but not synced it does not go q
     CHECK(mesh.until([&] { return mesh.view(leading, "t").value().high_watermark == Offset{1}; }));
 }
 
+TEST_CASE("a follower that is slow to set records aside needs no heartbeat to go on", "[replica_heartbeats]") {
+    MeshShell mesh(3);
+    REQUIRE(mesh.until([&] { return body_of<ClusterInfoResponse>(mesh.ask(0, ClusterInfoRequest{})).voters == 3; }));
+    REQUIRE(MeshShell::error(mesh.ask(0, CreateTopicRequest{"t", 1, 3, {}})) == ErrorCode::ok);
+    mesh.pass(5'000);
+    const std::size_t leading = mesh.leader("t").value();
+    const std::size_t successor = (leading + 1) % 3, ahead = (leading + 2) % 3;
+    REQUIRE(MeshShell::error(mesh.ask(leading, plain_record("t", "kept"))) == ErrorCode::ok);
+    mesh.cut.insert({leading, successor});
+    mesh.send(leading, plain_record("t", "cut off"));
+    REQUIRE(mesh.until([&] { return mesh.log(ahead, "t").size() == 2; }));
+    mesh.kill(leading);
+
+    // Between two steps a disk is idle, so the stall begins once the follower has asked.
+    REQUIRE(mesh.until([&] { return mesh.leader("t") == successor && mesh.node(ahead).queued.empty(); }));
+    const auto has_new_epoch = [&] { return mesh.view(ahead, "t").value().epoch == mesh.view(successor, "t")->epoch; };
+    REQUIRE(mesh.until(has_new_epoch));
+    REQUIRE(mesh.node(ahead).kept_aside.empty());
+    mesh.node(ahead).is_stalled = true;
+    const std::uint64_t next = mesh.send(successor, plain_record("t", "next"));
+    mesh.pass(2 * mesh_limits::kAskAgainMs / 3);
+    REQUIRE(mesh.node(ahead).reads.size() == 1);
+    mesh.node(ahead).is_stalled = false;
+    mesh.pass(20);
+    CHECK(MeshShell::error(mesh.take(next).value()) == ErrorCode::ok);
+}
+
 TEST_CASE("the lag of a quiet follower counts from the next record", "[replica_heartbeats]") {
     MeshShell mesh(3);
     REQUIRE(mesh.until([&] { return body_of<ClusterInfoResponse>(mesh.ask(0, ClusterInfoRequest{})).voters == 3; }));
