@@ -25,7 +25,11 @@ inline void keep_oldest(std::optional<Stall>& oldest, const std::optional<Stall>
 
 class Retry {
   public:
-    void on_success() { *this = {}; }
+    void on_success() {
+        due_ms_ = 0;
+        pause_ms_ = kMinPauseMs;
+        stall_.reset();
+    }
     void on_failure(std::uint64_t now_ms, std::string cause) {
         stall_ = Stall{stall_ ? stall_->since_ms : now_ms, std::move(cause)};
         due_ms_ = now_ms + pause_ms_;
