@@ -14,6 +14,7 @@ import yaml
 from debian_root import PATIENCE_S, run, wait_until
 
 PACKAGING = Path(__file__).resolve().parents[2] / "scripts/packaging"
+CERTIFICATES = Path("/etc/ssl/certs/ca-certificates.crt")
 
 
 class Image:
@@ -22,12 +23,17 @@ class Image:
         text = re.sub(r"\\\n|^#.*\n", "", (PACKAGING / "Containerfile").read_text(), flags=re.MULTILINE)
         build, last = text.split("\nFROM scratch\n")
         run("install", "-D", "-t", folder / "sedge/build/packages", tarball)
-        run("sh", "-c", build.split("RUN scripts/package --static\nRUN ")[1], cwd=folder / "sedge")
+        run("install", "-D", CERTIFICATES, f"{folder}{CERTIFICATES}")
+        # The tarball and this machine's certificates stand in for the steps before the last.
+        run("sh", "-c", build.rpartition("\nRUN ")[2], cwd=folder / "sedge")
         steps = [line.split(maxsplit=1) for line in last.splitlines()]
         for instruction, argument in steps:
             if instruction == "COPY":
                 _, *owner, source, target = argument.split()
-                shutil.copytree(f"{folder}{source}", f"{self.root}{target}")
+                if target.endswith("/"):
+                    run("install", "-D", "--mode=644", "-t", f"{self.root}{target}", f"{folder}{source}")
+                else:
+                    shutil.copytree(f"{folder}{source}", f"{self.root}{target}")
                 run("chown", "-R", owner[0].removeprefix("--chown=") if owner else "0", f"{self.root}{target}")
         (self.root / "proc").mkdir()  # as every engine does
         settings = dict(steps)
@@ -70,7 +76,7 @@ def image(tmp_path, tarball, own_network):
 
 def test_image_runs_a_node_without_root(image):
     files = {each.name for each in image.root.rglob("*") if each.is_file() and each.parent.name != "licenses"}
-    assert image.user != 0 and files == {"sedged", "sedge"}
+    assert image.user != 0 and files == {"sedged", "sedge", CERTIFICATES.name}
     assert not image.succeeds(image.health_check)
     image.start()
     wait_until(lambda: image.succeeds(image.health_check), "the health check passes")
@@ -83,7 +89,6 @@ def test_image_runs_a_node_without_root(image):
 def test_composed_mesh_survives_a_restart_with_changed_addresses(image):
     services = yaml.safe_load((PACKAGING / "compose.yaml").read_text())["services"]
     assert len(services) == 3
-    (image.root / "etc").mkdir()
 
     def start(hosts):
         addresses = {name: f"127.0.0.{host}" for name, host in zip(services, hosts, strict=True)}
