@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "node/gateway/mqtt/store/session_lease.h"
+#include "schema/topics/partitioner.h"
 
 namespace sedge::gateway::mqtt {
 
@@ -27,7 +28,7 @@ bool PublishSource::note_name(std::string_view name, const OutcomeRef& outcome) 
         std::erase_if(names_, [](const QueuedNames& each) { return each.outcome->is_done; });
         own = names_.insert(names_.end(), {outcome});
     }
-    const std::size_t bit = std::hash<std::string_view>()(name) % own->hashes.size();
+    const std::size_t bit = key_hash(as_bytes(name)) % own->hashes.size();
     const bool may_follow = std::ranges::any_of(
         names_, [bit](const QueuedNames& each) { return each.hashes[bit] && !each.outcome->is_done; });
     own->hashes[bit] = true;
