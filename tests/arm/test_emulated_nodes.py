@@ -73,6 +73,7 @@ def test_a_data_directory_goes_to_arm_and_back(new_node, ending):
         others.append(partial(on_arm, page_bytes=16384))
     for place in [on_this_machine, on_arm, on_this_machine, on_arm, *others, on_this_machine]:
         place(node).start()
+        (node.data / "lock").write_bytes(b"x")  # with large pages qemu cannot map an empty file, though Linux can
         sedge = Sedge(node)
         sedge.run("topic", "create", "t", "--if-not-exists")
         assert sedge.lines("consume", "t", "-e") == lines
