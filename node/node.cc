@@ -345,10 +345,13 @@ void Node::create_loop() {
     };
     hooks.access_changed = [this] { quotas_.refresh(); };
     hooks.remark = [this](const Remark& remark) {
-        log_remark(remark);
+        // The others drop a removed node's messages, so it would call them dead.
+        if (!is_removed_ || remark.is_last) log_remark(remark);
         if (remark.is_last) hooks_.fatal(NodeHooks::Fatal::broker_failed);
-        // A clean stop ends with status 0, so a service manager does not start the node again.
-        if (remark.event == kRemovedEvent) request_stop();
+        if (remark.event != kRemovedEvent) return;
+        is_removed_ = true;
+        clients_->on_node_removed();
+        request_stop();  // a clean stop ends with status 0, so a service manager does not start the node again
     };
     links_ = std::make_unique<LinkPort>(network_, broker_->links());
     plain_->attach(*broker_);

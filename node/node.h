@@ -138,6 +138,7 @@ class Node {
     std::atomic<bool> has_peers_{false};
     std::atomic<std::uint64_t> disk_free_bytes_{UINT64_MAX};  // UINT64_MAX: unknown
     bool is_stopping_ = false;
+    bool is_removed_ = false;
     std::uint64_t next_trim_ms_ = 0;
     std::uint64_t traffic_at_last_trim_bytes_ = 0;
 };

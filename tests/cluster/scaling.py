@@ -107,7 +107,11 @@ class SteadyProducer(Running):
 
 
 def check_read_once(reader, values):
-    wait_until(lambda: set(values) <= set(reader.lines) or reader.process.poll() is not None, "all records to be read")
+    try:
+        wait_until(lambda: set(values) <= set(reader.lines) or reader.process.poll() is not None, "all records")
+    except AssertionError as failure:
+        unread = sorted(set(values) - set(reader.lines), key=values.index)
+        raise AssertionError(f"{len(unread)} of {len(values)} are unread: {unread[:50]}\n{reader.errors}") from failure
     assert reader.interrupt() == 0, reader.errors
     assert sorted(line for line in reader.lines if line != "probe") == sorted(values)
 
@@ -120,6 +124,18 @@ def replicas_of(sedge, topic):
 
 def wait_healthy(sedge):
     wait_until(lambda: sedge.run("cluster", "health", ok=False).returncode == 0, "a healthy mesh")
+
+
+def replace_node_of_idle_client(mesh):
+    """Replaces n1 by n2 between two questions for the mesh's nodes, of a client that has produced one record."""
+    old, new = mesh.nodes
+    wait_until(lambda: old.metrics()["sedge_produce_requests_total"], "the client's record")
+    received = old.metrics()["sedge_messages_received_total"]
+    wait_until(lambda: old.metrics()["sedge_messages_received_total"] > received, "the idle client's question")
+    new.start()
+    mesh.wait_together()
+    Sedge(new).run("node", "remove", "n1")
+    assert old.wait_end() == 0
 
 
 def grow_and_shrink(new_node):

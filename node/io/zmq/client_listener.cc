@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "node/io/net/listener.h"
+#include "node/io/os/wall_clock.h"
 #include "node/io/zmq/reply_envelope.h"
 #include "schema/limits.h"
 #include "schema/response.h"
@@ -17,6 +18,7 @@ constexpr int kSendQueueMessages = 200'000;             // the ledger's bytes ar
 constexpr std::size_t kSharedHeaderBytes = 1024;        // a header from here on goes without a copy
 constexpr std::size_t kWideResponseBytes = 256U << 10;  // more than a unix socket takes by default
 constexpr std::size_t kMostRequestBytes = limits::kMaxHeaderBytes + limits::kMaxFrameBytes;
+constexpr std::uint64_t kReconnectMs = 2'000;  // for a handshake with keys and one request over a slow line
 
 GatedSocketOptions router_options(const ClientListenerOptions& options) {
     GatedSocketOptions socket;
@@ -188,6 +190,12 @@ void ClientListener::maintain() {
     was_empty_ = false;
     router_.maintain();
 }
+
+void ClientListener::begin_drain() {
+    if (is_node_removed_ && router_.hang_up_all()) drain_ends_ms_ = coarse_monotonic_ms() + kReconnectMs;
+}
+
+bool ClientListener::is_drained() const { return coarse_monotonic_ms() >= drain_ends_ms_; }
 
 ClientListener::Statistics ClientListener::statistics() const {
     Statistics now = counts_;

@@ -56,6 +56,12 @@ class ClientListener final : public ClientPort {
     void on_access_changed() override { router_.reauthenticate(); }
     std::string address_of(const ConnectionId& client) override;
 
+    // The node stops for good, and a client may know no other one yet. So the drain disconnects all clients, and gives
+    // them time to connect again, at which they ask for the mesh's nodes.
+    void on_node_removed() { is_node_removed_ = true; }
+    void begin_drain() override;
+    bool is_drained() const override;
+
     struct Statistics {
         std::uint64_t messages_received = 0, bytes_received = 0, answers_sent = 0, bytes_sent = 0;
         std::uint64_t dropped_too_many_frames = 0;  // messages
@@ -84,6 +90,8 @@ class ClientListener final : public ClientPort {
     ZmqInbound message_;
     bool was_empty_ = false;  // when the socket was last used: then the descriptor tells of what has come since
     std::uint64_t last_send_ms_ = 0;
+    bool is_node_removed_ = false;
+    std::uint64_t drain_ends_ms_ = 0;
     Statistics counts_;
 };
 

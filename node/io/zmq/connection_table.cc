@@ -59,6 +59,13 @@ ConnectionTable::Connection* ConnectionTable::find_by_fd(int fd) {
     return found == by_fd_.end() ? nullptr : find(found->second);
 }
 
+std::vector<ConnectionNumber> ConnectionTable::all() const {
+    std::vector<ConnectionNumber> numbers;
+    numbers.reserve(connections_.size());
+    for (const auto& [number, connection] : connections_) numbers.push_back(number);
+    return numbers;
+}
+
 std::vector<ConnectionNumber> ConnectionTable::unconnected(std::uint64_t added_ms) const {
     std::vector<ConnectionNumber> numbers;
     for (const auto& [number, connection] : connections_) {

@@ -52,6 +52,7 @@ class ConnectionTable {
     Connection* find_by_endpoint(const std::string& endpoint);
     Connection* find_by_fd(int fd);
     bool has_unconnected() const { return by_fd_.size() != connections_.size(); }
+    std::vector<ConnectionNumber> all() const;
     // Those that were added before `added_ms`, and that libzmq has not connected to.
     std::vector<ConnectionNumber> unconnected(std::uint64_t added_ms) const;
 

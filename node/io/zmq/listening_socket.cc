@@ -83,6 +83,12 @@ void ListeningSocket::reauthenticate() {
     for (const ConnectionNumber connection : connections_.revoke_invalid()) gate().hang_up(connection);
 }
 
+bool ListeningSocket::hang_up_all() {
+    const std::vector<ConnectionNumber> all = connections_.all();
+    for (const ConnectionNumber connection : all) gate().hang_up(connection);
+    return !all.empty();
+}
+
 void ListeningSocket::handle_events() {
     while (const auto event = next_event()) {
         auto* const connection = connections_.find_by_endpoint(event->endpoint);

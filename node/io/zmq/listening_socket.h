@@ -42,6 +42,8 @@ class ListeningSocket : public GatedSocket {
     void maintain();
     // Closes the connections whose keys no longer authenticate as the same principal.
     void reauthenticate();
+    // Closes every connection, and goes on accepting new ones. False if there was none.
+    bool hang_up_all();
 
     // For a ROUTER, PULL or SUB: takes the next message, without a routing id. Calls maintain() when connections are
     // waiting.

@@ -3,6 +3,7 @@
 from collections.abc import Callable
 
 from harness import Mesh, Node, Sedge, wait_until
+from scaling import Running, replace_node_of_idle_client
 
 
 def test_a_removed_node_stops_whenever_it_is_started(new_node: Callable[..., Node]) -> None:
@@ -21,3 +22,17 @@ def test_a_removed_node_stops_whenever_it_is_started(new_node: Callable[..., Nod
         assert " removed_from_mesh " in ended.stderr and "empty data directory" in ended.stderr
     assert [each["name"] for each in mesh.info(staying)] == ["n1"]
     wait_until(lambda: sedge.health()["healthy"], "a healthy mesh")
+
+
+def test_an_idle_producer_follows_when_its_only_node_is_replaced(new_node):
+    mesh = Mesh(new_node, 2)
+    first = Sedge(mesh.nodes[0].start())
+    first.run("topic", "create", "t")
+    with Running(first, "produce", "t") as producer:
+        producer.process.stdin.write(b"before\n")
+        producer.process.stdin.flush()
+        replace_node_of_idle_client(mesh)
+        producer.process.stdin.write(b"after\n")
+        assert producer.wait() == 0, producer.errors
+    assert Sedge(mesh.nodes[1]).lines("consume", "t", "-e") == ["before", "after"]
+    assert " node_dead " not in mesh.nodes[0].log()
