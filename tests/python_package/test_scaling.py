@@ -6,6 +6,7 @@ import pytest
 import sedge
 
 from harness import Mesh, wait_until
+from scaling import replace_node_of_idle_client
 from support import PATIENCE_S, fill, numbers, take, values
 
 
@@ -67,3 +68,14 @@ def test_moves_and_the_removal_of_the_only_node_given(new_node):
         assert mesh.nodes[0].wait_end() == 0
         assert [each.name for each in admin.cluster_info().nodes] == ["n2"]
         assert producer.send("t", b"after").result().offset == 3001
+
+
+def test_an_idle_producer_follows_when_its_only_node_is_replaced(new_node):
+    mesh = Mesh(lambda name: new_node(name=f"replaced-{name}"), 2)
+    address = mesh.nodes[0].start().address
+    with sedge.Admin(address, timeout=PATIENCE_S) as admin:
+        admin.create_topic("t")
+    with sedge.Producer(address, timeout=PATIENCE_S) as producer:
+        producer.send("t", b"before").result()
+        replace_node_of_idle_client(mesh)
+        assert producer.send("t", b"after").result().offset == 1

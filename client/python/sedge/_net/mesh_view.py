@@ -6,6 +6,7 @@ often, because the nodes that it knows may all be removed in time.
 """
 
 import asyncio
+import contextlib
 import functools
 from collections.abc import Callable
 from time import monotonic
@@ -99,6 +100,9 @@ class MeshView:
                 await asyncio.sleep(_MIN_INTERVAL_S)
 
     async def _refresh(self) -> None:
+        if self._nodes and not self._pool.channels and not self._is_stopped:
+            with contextlib.suppress(SedgeError):  # no request may come that would connect again
+                await self._pool.wait_for_home(_TIMEOUT_S)
         talking = [channel for channel in self._pool.channels.values() if not channel.is_quiet]
         connected = [channel for channel in talking if not channel.is_isolated]
         if not connected and self._pool.channels:
