@@ -8,7 +8,8 @@ _TESTS_OF_PROGRAMS = (
     *("scripts/test*", "scripts/soak*", "scripts/interop", "client/examples", "client/python"),
 )
 # Of node/io, the simulators include the journal's interface and link nothing.
-_NOT_SIMULATED = (*_TESTS_OF_PROGRAMS, *_BENCHMARKS, "tests/unit", "tests/fuzz", "node/io/*.cc", "node/node.cc")
+_SHELL = ("node/io/*.cc", "node/io/zmq", "node/node.*")
+_NOT_SIMULATED = (*_TESTS_OF_PROGRAMS, *_BENCHMARKS, *_SHELL, "tests/unit", "tests/fuzz")
 _NOT_IN_LINK_WORLD = (*_NOT_SIMULATED, "node/gateway/http_api", "node/gateway/zmq_plain")
 # The other simulators share the links' world, but not its scenarios.
 _LINK_SCENARIOS = "tests/sim/link/*_run.*"
