@@ -3,6 +3,7 @@
 
 #include "schema/batch/kafka_records.h"
 #include "schema/codec/msgpack_cursor.h"
+#include "schema/keys/record_matcher.h"
 #include "schema/limits.h"
 #include "schema/record_batch.h"
 #include "schema/util/utf8.h"
@@ -80,6 +81,13 @@ bool RecordCursor::next(RecordView& record) {
         ++read_;
     }
     return status_.ok();
+}
+
+[[gnu::flatten]] bool next_match(RecordCursor& cursor, const RecordMatcher& matcher, RecordView& record) {
+    while (cursor.next(record)) {
+        if (matcher.matches(record)) return true;
+    }
+    return false;
 }
 
 }  // namespace sedge

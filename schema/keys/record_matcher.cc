@@ -19,15 +19,4 @@ KeyMatcher KeyMatcher::exactly(ByteView key) {
     return matcher;
 }
 
-bool KeyMatcher::matches(std::optional<ByteView> key) const {
-    if (filters_.empty()) return true;
-    if (!key) return false;
-    const std::string_view name = as_text(*key);
-    return std::ranges::any_of(filters_, [name](const Filter& each) {
-        if (each.literal_bytes == each.text.size()) return name == each.text;
-        return name.starts_with(std::string_view(each.text).substr(0, each.literal_bytes)) &&
-               key_matches(each.text, name);
-    });
-}
-
 }  // namespace sedge

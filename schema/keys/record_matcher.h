@@ -2,6 +2,7 @@
 // one.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -24,13 +25,23 @@ class KeyMatcher {
     static KeyMatcher exactly(ByteView key);
 
     bool passes_all() const { return filters_.empty(); }
-    bool matches(std::optional<ByteView> key) const;
+    // Inline, because a call for each record takes about as long as parsing it.
+    bool matches(const std::optional<ByteView>& key) const {
+        if (filters_.empty()) return true;
+        return key &&
+               std::ranges::any_of(filters_, [name = as_text(*key)](const Filter& each) { return each.matches(name); });
+    }
 
   private:
     struct Filter {
         std::string text;
         // Every matching key begins with so many bytes of `text`. Without a wildcard that is all of it.
         std::size_t literal_bytes = 0;
+
+        bool matches(std::string_view name) const {
+            if (literal_bytes == text.size()) return name == text;
+            return name.starts_with(std::string_view(text).substr(0, literal_bytes)) && key_matches(text, name);
+        }
     };
 
     std::vector<Filter> filters_;
@@ -57,5 +68,9 @@ class RecordMatcher {
     std::uint64_t from_ms_ = 0;
     std::optional<std::uint64_t> to_ms_;
 };
+
+// As cursor.next(record), but passes over the records that do not match. One loop over them is faster than a call for
+// each.
+bool next_match(RecordCursor& cursor, const RecordMatcher& matcher, RecordView& record);
 
 }  // namespace sedge

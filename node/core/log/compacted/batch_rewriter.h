@@ -29,6 +29,14 @@ struct SiftedBatch {
     std::uint32_t survivors = 0;
     std::size_t survivor_bytes = 0;
     bool keeps_step = false;  // the batch keeps its extension even without records, because a cursor rests on it
+
+    bool covers(Offset offset) const { return offset >= from && offset < to; }
+    // Of the record that `cursor` has just read.
+    void add_survivor(const RecordCursor& cursor) {
+        surviving.emplace_back(cursor.offset(), cursor.bytes());
+        ++survivors;
+        survivor_bytes += cursor.bytes().size();
+    }
 };
 
 // Decides for each record within [from, to) with `survives(offset, record, size in bytes)`.
@@ -37,10 +45,7 @@ Status sift(SiftedBatch& batch, Survives&& survives) {
     RecordCursor cursor(batch.header, batch.body);
     for (RecordView record; cursor.next(record);) {
         const Offset offset = cursor.offset();
-        if (offset < batch.from || offset >= batch.to || !survives(offset, record, cursor.bytes().size())) continue;
-        batch.surviving.emplace_back(offset, cursor.bytes());
-        ++batch.survivors;
-        batch.survivor_bytes += cursor.bytes().size();
+        if (batch.covers(offset) && survives(offset, record, cursor.bytes().size())) batch.add_survivor(cursor);
     }
     return cursor.status();
 }

@@ -28,8 +28,11 @@ bool BatchFilter::add_batch(const BatchHeader& header, const SharedBytes& bytes)
         const Result<ByteView> body = batch_body(header, bytes.view(), scratch_);
         if (!body.ok()) return false;
         batch.body = *body;
-        const auto matches = [this](Offset, const RecordView& record, std::size_t) { return matcher_.matches(record); };
-        if (!sift(batch, matches).ok()) return false;
+        RecordCursor cursor(header, batch.body);
+        for (RecordView record; next_match(cursor, matcher_, record);) {
+            if (batch.covers(cursor.offset())) batch.add_survivor(cursor);
+        }
+        if (!cursor.status().ok()) return false;
     }
     work_bytes_ += std::max(bytes.size(), batch.body.size());
     keep(batch);
