@@ -29,8 +29,12 @@ FUZZ_SECONDS = 600
 FUZZERS_AT_ONCE = 2  # as scripts/fuzz runs them
 
 
+def fuzz_targets() -> list[str]:
+    return sorted(path.name.removesuffix("_fuzz.cc") for path in (ROOT / "tests/fuzz").glob("*_fuzz.cc"))
+
+
 def _fuzzing() -> Iterator[tuple[str, str]]:
-    targets = sorted(path.name.removesuffix("_fuzz.cc") for path in (ROOT / "tests/fuzz").glob("*_fuzz.cc"))
+    targets = fuzz_targets()
     for first in range(0, len(targets), FUZZERS_AT_ONCE):
         together = targets[first : first + FUZZERS_AT_ONCE]
         yield f"fuzz.{'+'.join(together)}", f"scripts/fuzz {FUZZ_SECONDS} {' '.join(together)}"

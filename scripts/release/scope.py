@@ -1,5 +1,7 @@
 """Which files a part does not run, so that their change keeps its result. A file that is not named here counts."""
 
+from .parts import fuzz_targets
+
 _NEVER_RUN = ("*.md", "docs", "scripts/release", "tests/release", "scripts/linting", ".ci")
 _BENCHMARKS = ("scripts/bench*",)
 _IN_PROCESS_TESTS = ("tests/sim", "tests/unit", "tests/fuzz", "tests/contract")
@@ -22,11 +24,19 @@ _UNUSED: dict[str, tuple[str, ...]] = {
     "sim.mqtt": (*_NOT_IN_LINK_WORLD, _LINK_SCENARIOS),
     "sim.ship": (*_NOT_SIMULATED, "node/gateway", "tests/sim/mqtt", _LINK_SCENARIOS),
     "fuzz": (*_TESTS_OF_PROGRAMS, *_BENCHMARKS),
+    "upgrades": ("tests/fuzz",),
     "bench": _IN_PROCESS_TESTS,
     **dict.fromkeys(("soak", "interop", "franz_go", "languages"), (*_IN_PROCESS_TESTS, *_BENCHMARKS)),
 }
 
 
+def _other_fuzzers(own: list[str]) -> list[str]:
+    others = (name for name in fuzz_targets() if name not in own)
+    return [path for name in others for path in (f"tests/fuzz/{name}_fuzz.cc", f"tests/fuzz/corpus/{name}")]
+
+
 def unused_by(part: str) -> tuple[str, ...]:
     """As git's pathspecs."""
-    return (*_NEVER_RUN, *_UNUSED.get(part, _UNUSED.get(part.partition(".")[0], ())))
+    group, _, name = part.partition(".")
+    unused = (*_NEVER_RUN, *_UNUSED.get(part, _UNUSED.get(group, ())))
+    return (*unused, *_other_fuzzers(name.split("+"))) if group == "fuzz" else unused

@@ -73,6 +73,23 @@ def test_a_change_outdates_only_the_parts_that_run_it(tree, changed, outdated):
     assert check.due() == outdated
 
 
+@pytest.mark.parametrize(
+    "changed, outdated",
+    [
+        ("tests/fuzz/csv_fuzz.cc", ["fuzz.batch+csv"]),
+        ("tests/fuzz/corpus/zmtp/finding", ["fuzz.zmtp"]),
+        ("tests/fuzz/fuzz_input.h", ["fuzz.batch+csv", "fuzz.zmtp"]),
+    ],
+)
+def test_a_fuzzer_outdates_no_other(tree, changed, outdated):
+    check = ReleaseCheck(tree, dict.fromkeys(["fuzz.batch+csv", "fuzz.zmtp"], ["true"]))
+    for name in check.due():
+        check.run(name)
+    (tree / changed).parent.mkdir(parents=True)
+    commit(tree, changed)
+    assert check.due() == outdated
+
+
 def test_another_clone_goes_on_with_the_committed_results(tree, tmp_path_factory):
     tested = commit(tree, "feature")
     ReleaseCheck(tree, PARTS).run("soak")
