@@ -38,16 +38,19 @@ void compare_fast_path(ByteView frame) {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     const ByteView frame = fuzz_bytes(data, size);
     compare_fast_path(frame);
-    const auto decoded = decode_request(frame);
+    auto decoded = decode_request(frame);
     if (const auto* error = std::get_if<RequestError>(&decoded)) {
         fuzz_require(!error->status.ok() && !error->status.message.empty(), "an error says what was wrong");
         fuzz_require(error->status.message.size() < 1024, "an error does not repeat all that was sent");
         return 0;
     }
-    const auto& request = std::get<Request>(decoded);
+    auto& request = std::get<Request>(decoded);
     fuzz_require(request.header_bytes <= size && request.header_bytes <= limits::kMaxHeaderBytes, "a header ends within its frame");
     if (const auto* produce = std::get_if<ProduceRequest>(&request.body))
         fuzz_require(inside(produce->topic, frame), "views point into the frame");
+    // The writer omits an empty text, and this one has another default. Programs of 0.2 and 0.3 get "zstd" that way.
+    if (auto* create = std::get_if<CreateLinkRequest>(&request.body); create != nullptr && create->link.compression.empty())
+        create->link.compression = LinkDefinition{}.compression;
 
     Buffer once;
     encode_request(request.correlation_id, request.body, once);
