@@ -234,7 +234,7 @@ class FieldReader {
             std::uint32_t size = 0;
             if (!reader_.read_array(size) || size < kCount) return fail(name, "must be a longer array");
             const auto read_all = [&](auto... members) { return (read_value(name, value.*members) && ...); };
-            return kColumns<Value>.apply(read_all) && reader_.skip(size - kCount);
+            return kColumns<Value>.apply(read_all) && (reader_.skip(size - kCount) || fail(name, "is malformed"));
         } else if constexpr (IsMap<Value> || IsList<Value>) {
             value.clear();
             std::uint32_t size = 0;
