@@ -181,7 +181,10 @@ CheckIn::Answer StartupFencing::learn_members(Now now, const PeerEnvelope& envel
             report.feature_level = feature_level_of(each);
         }
         if (each.id != options_.node_id) {
-            if (!check_in_ || cluster_.member(each.id) == nullptr) peers.push_back(each);
+            // Meeting costs lists of all members, so a late response of a peer that is known to be there must not.
+            const Member* known = cluster_.member(each.id);
+            const bool is_in_touch = known != nullptr && known->is_living() && !supersedes(each, *known);
+            if (known == nullptr || (!check_in_ && !is_in_touch)) peers.push_back(each);
             continue;
         }
         const bool is_elsewhere =
