@@ -8,6 +8,7 @@
 #include "schema/remote/remote_rules.h"
 #include "schema/topics/topic_pattern.h"
 #include "schema/util/printable.h"
+#include "schema/util/utf8.h"
 #include "schema/z85.h"
 
 namespace sedge {
@@ -145,6 +146,8 @@ Status check_link(const LinkDefinition& link) {
     if (link.compression != "zstd" && link.compression != "lz4" && link.compression != "none")
         return bad_link("compression: must be zstd, lz4 or none");
     if (const Status status = check_key_filters(link.keys); !status.ok()) return bad_link("keys: " + status.message);
+    if (!std::ranges::all_of(link.keys, [](std::string_view each) { return is_utf8(as_bytes(each)); }))
+        return bad_link("keys: the key filter of a link must be UTF-8");
     if (Status status = check_remote_options(link); !status.ok()) return status;
     if (link.keep_alive_ms != 0 &&
         (link.keep_alive_ms < limits::kMinLinkKeepAliveMs || link.keep_alive_ms > limits::kMaxLinkKeepAliveMs))

@@ -9,7 +9,7 @@ namespace sedge::codec {
 
 void write(MsgpackWriter& writer, bool value) { writer.boolean(value); }
 void write(MsgpackWriter& writer, std::string_view value) { writer.str(value); }
-// Only responses own their text. Many decoders reject a whole response for one str that is not UTF-8.
+// Many decoders reject a whole message for one str that is not UTF-8.
 void write(MsgpackWriter& writer, const std::string& value) {
     is_utf8(as_bytes(value)) ? writer.str(value) : writer.str(printable(value));
 }
@@ -28,10 +28,9 @@ void write(MsgpackWriter& writer, Operation value) { writer.str(to_string(value)
 void write(MsgpackWriter& writer, ResourceKind value) { writer.str(to_string(value)); }
 void write(MsgpackWriter& writer, ScramMechanism value) { writer.str(to_string(value)); }
 
-// A list may repeat the names that a client has asked for.
 void write(MsgpackWriter& writer, const std::vector<std::string>& names) {
     writer.array(static_cast<std::uint32_t>(names.size()));
-    for (const std::string& name : names) writer.str(printable(name));
+    for (const std::string& name : names) write(writer, name);
 }
 
 void write(MsgpackWriter& writer, const OwnedPartition& value) {

@@ -8,10 +8,20 @@ namespace sedge::codec {
 
 inline constexpr std::array kKeyApis{api<GetKeyRequest, GetKeyResponse>("get_key").since(2).read_only()};
 
+// A key is any bytes, so a filter that is not UTF-8 must not be escaped like other text.
+inline void write_key_filters(MsgpackWriter& writer, const RecordFilter& filter) {
+    writer.array(static_cast<std::uint32_t>(filter.keys.size()));
+    for (const std::string& each : filter.keys) writer.str(each);
+}
+inline bool read_key_filters(FieldReader& reader, RecordFilter& filter) {
+    return reader.read_value("keys", filter.keys);
+}
+inline bool has_key_filters(const RecordFilter& filter) { return !filter.keys.empty(); }
+
 template <>
 inline constexpr auto kFields<RecordFilter> =
-    Table{optional("keys", &RecordFilter::keys), optional("from_ms", &RecordFilter::from_ms),
-          optional("to_ms", &RecordFilter::to_ms)};
+    Table{ComputedField<RecordFilter>{"keys", write_key_filters, read_key_filters, has_key_filters},
+          optional("from_ms", &RecordFilter::from_ms), optional("to_ms", &RecordFilter::to_ms)};
 
 template <>
 inline constexpr auto kFields<GetKeyRequest> =

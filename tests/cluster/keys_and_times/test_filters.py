@@ -106,6 +106,29 @@ def test_a_link_copies_only_its_keys_and_reports_no_gap(new_node, direction):
     assert (link["keys"], link["gaps"]["records"], link["lag_records"]) == (["oslo/#"], 0, 0)
 
 
+@pytest.mark.parametrize("key", ["a\tb", "\ufeffid", "k\udcfchl"], ids=["tab", "byte order mark", "Latin-1"])
+def test_a_filter_matches_a_key_that_cannot_be_printed(node, key):
+    sedge = Sedge(node)
+    sedge.run("topic", "create", "t")
+    sedge.run("kv", "put", "t", key, "wanted")
+    sedge.run("kv", "put", "t", "other", "x")
+    assert sedge.lines("consume", "t", "-e", "--key", key) == ["wanted"]
+    (line,) = sedge.run("--json", "kv", "list", "t", key).stdout.splitlines()
+    assert json.loads(line)["value"] == "wanted"
+
+
+def test_a_link_keeps_its_filter_as_it_was_given(new_node):
+    site, hub = new_node("site").start(), new_node("hub").start()
+    Sedge(site).run("topic", "create", "t")
+    key = "\t" * 600  # would be too long if it were escaped
+    fill(Sedge(site), [("other", 0, "1"), (key, 0, "2")])
+    create_link(site, "up", hub, "--push", "t", "--key", key)
+    assert wait_caught_up(site, "up")["keys"] == [key]
+    assert stored(hub, "t") == [(key, "2")]
+    done = Sedge(site).run("link", "create", "x", "--remote", "127.0.0.1:1", "--push", "t", "--key", "\udcfc", ok=False)
+    assert done.returncode == 2 and b"UTF-8" in done.stderr
+
+
 @pytest.mark.parametrize(
     ("words", "cause"),
     [
