@@ -174,6 +174,7 @@ void RetainedStore::take_copy(Slots::iterator slot, RetainedValue copy) {
         copy.place = latest.place;
         set_uncopied(slot, std::nullopt);
     } else if (may_stay && replaces(mesh_.routes(), latest, copy)) {
+        held.copy_hidden_at = changes_++;
         set_uncopied(slot, latest);
     } else {
         if (latest.packed != copy.packed) held.changed_at = changes_++;
@@ -300,6 +301,8 @@ void RetainedStore::drop_uncopied_if(const std::function<bool(const Slot&)>& is_
     for (auto next = uncopied_.begin(); next != uncopied_.end();) {
         const auto slot = slots_.find((next++)->first);
         if (!is_outdated(slot->second)) continue;
+        // The copy shows from now on, and must stay outside of the horizons that are older than it is.
+        slot->second.changed_at = std::max(slot->second.changed_at, slot->second.copy_hidden_at);
         set_uncopied(slot, std::nullopt);
         recount(slot);
     }

@@ -101,7 +101,8 @@ class RetainedStore {
     struct Slot {
         RetainedValue copy{};  // its place becomes exact when its record is read
         std::uint64_t copy_offset = 0, changed_at = 0;
-        std::uint64_t record_due_ms = 0;  // of a copy whose record has not been read
+        std::uint64_t copy_hidden_at = 0;  // changes() when a copy came that `uncopied` has outranked
+        std::uint64_t record_due_ms = 0;   // of a copy whose record has not been read
         const RetainedValue* uncopied = nullptr;
         std::unique_ptr<RetainedValue> local{};
         std::uint32_t bytes = 0;  // as counted
