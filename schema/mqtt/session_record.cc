@@ -86,13 +86,16 @@ void added_fields(auto& archive, auto& state) {
 
 void write_added_fields(SessionOut& out, const StoredSession& state) {
     added_fields(out, state);
-    if (state.terms.user_id != kUnknownUserId) out.number(state.terms.user_id);
+    const std::vector<std::string>& owed = state.delivery.owed_retained;
+    if (state.terms.user_id != kUnknownUserId || !owed.empty()) out.number(state.terms.user_id);
+    if (!owed.empty()) out.list(owed, [&](const std::string& name) { out.text(name); });
 }
 
 void read_added_fields(SessionIn& in, StoredSession& state) {
     state.terms.closed.wall_ms = state.terms.closed_wall_ms;
     if (!in.is_at_end()) added_fields(in, state);
     if (!in.is_at_end()) in.number(state.terms.user_id);
+    if (!in.is_at_end()) in.list(state.delivery.owed_retained, [&](std::string& name) { in.text(name); });
 }
 
 void seam_fields(auto& archive, auto& format, auto& seam) {
@@ -115,7 +118,8 @@ bool is_usable_state(const StoredSession& state) {
     const auto has_id = [](const InFlightMessage& each) { return each.id != 0 && each.qos != QoS::at_most_once; };
     return (state.terms.will.empty() || (will && is_topic_name(as_text(will->key.value_or(ByteView()))))) &&
            std::ranges::all_of(state.delivery.subscriptions, is_filter) &&
-           std::ranges::all_of(state.delivery.in_flight, has_id);
+           std::ranges::all_of(state.delivery.in_flight, has_id) &&
+           std::ranges::all_of(state.delivery.owed_retained, is_topic_name);
 }
 
 // Leaves the state as it is if the delta is malformed.

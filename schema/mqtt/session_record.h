@@ -82,6 +82,7 @@ struct DeliveryState {
     std::vector<TopicOffsets> cursors{};                                     // the next records to look at
     std::vector<InFlightMessage> in_flight{};                                // in the order of sending
     PacketId last_id = 0;
+    std::vector<std::string> owed_retained{};  // MQTT topics whose retained messages a scan has left out
     bool operator==(const DeliveryState&) const = default;
 };
 

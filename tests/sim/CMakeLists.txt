@@ -219,7 +219,7 @@ foreach(bug cursor_beyond_feed=9603126 lost_second_fetch=9603261 copy_without_pl
             seam_during_cut=10063406 unattached_at_seam=10066066 rule_before_seam=10124070
             copy_before_load=22020911 lost_fetch_before_audit=23003542 stale_copies_in_outage=25007258
             overtaken_connect=26016058 replaced_leader_at_seam=26026225 slow_backlog=27010457
-            lost_sync=27023046 copy_behind_horizon=7573)
+            lost_sync=27023046 copy_behind_horizon=7573 copy_without_record=9119)
     string(REPLACE "=" ";" bug ${bug})
     list(POP_FRONT bug name seed)
     sedge_test(NAME sim.mqtt_${name} COMMAND sedge-mqtt-sim --seed ${seed})

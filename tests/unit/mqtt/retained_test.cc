@@ -48,6 +48,50 @@ void store_again(MqttWorld& world, const LoggedRecord& copy) {
     REQUIRE(world.ask(request, batch.finish()).error() == nullptr);
 }
 
+// The copies of later publishes then outrank the present records at once.
+void await_checkpoint(MqttWorld& world) {
+    world.pass(62'000);
+    ScriptedClient(world, clean_connect("e"), 0).publish("other", "takes the checkpoint along");
+    world.pass(1'000);
+    REQUIRE(world.read_all(kMqttRetainedTopic).back().key.starts_with(mq::kCheckpointKeyPrefix));
+}
+
+// As if the publisher's node had died between its two writes.
+void store_copy_alone(MqttWorld& world, std::string_view name, std::string_view value) {
+    const std::vector<LoggedRecord> copies = world.read_all(kMqttRetainedTopic);
+    LoggedRecord copy = *std::ranges::find(copies, name, &LoggedRecord::key);
+    const TopicId id = std::get<TopicResponse>(world.ask(DescribeTopicRequest{"mqtt"}).body).topic.id;
+    const std::uint64_t tag = mq::tag_of(id);
+    for (auto& [header, text] : copy.headers) {
+        if (header != mq::kPlaceHeader) continue;
+        mq::RetainedPlace place = mq::decode_place(tag, as_bytes(text));
+        place.point = {1, world.read_all("mqtt").size()};
+        text = as_text(mq::encode_place(tag, place));
+    }
+    copy.value = value;
+    copy.timestamp_ms += 1;
+    store_again(world, copy);
+    world.pass(1'000);
+}
+
+// Its scan stops behind the first retained message, until go_on().
+struct SlowSubscriber : ScriptedClient {
+    SlowSubscriber(MqttWorld& world, mq::Connect connect, std::size_t node)
+        : ScriptedClient(world, one_at_a_time(std::move(connect)), node) {
+        acknowledges = false;
+        subscribe({"t/#", kQos1});
+        REQUIRE(take(1).size() == 1);
+    }
+    static mq::Connect one_at_a_time(mq::Connect connect) {
+        connect.properties.receive_maximum = 1;
+        return connect;
+    }
+    void go_on() {
+        acknowledges = true;
+        socket->send(mq::Puback{messages.back().id});
+    }
+};
+
 void delay_produces(MqttWorld& world, std::uint64_t delay_ms) {
     world.around.response_delay_us = [delay_ms](std::size_t, const RequestBody& body) {
         return std::holds_alternative<ProduceRequest>(body) ? delay_ms * 1000 : 0;
@@ -118,10 +162,7 @@ TEST_CASE("a late copy replaces no later message, also behind a checkpoint and a
     if (moves) world.ask(AddMqttRuleRequest{"t/#", "moved"});
     world.pass(3'000);
     device.publish("t/a", last, kQos1, true);
-    world.pass(62'000);
-    ScriptedClient(world, clean_connect("e"), 0).publish("t/b", "takes the checkpoint along");
-    world.pass(1'000);
-    REQUIRE(world.read_all(kMqttRetainedTopic).back().key.starts_with(mq::kCheckpointKeyPrefix));
+    await_checkpoint(world);
     store_again(world, copy);
     if (restarts) cut_all_power(world);
     for (const std::size_t node : {2U, 0U}) CHECK(retained_at(world, node) == (last.empty() ? Texts{} : Texts{last}));
@@ -129,6 +170,61 @@ TEST_CASE("a late copy replaces no later message, also behind a checkpoint and a
     std::vector<LoggedRecord> copies = world.read_all(kMqttRetainedTopic);
     std::erase_if(copies, [](const LoggedRecord& each) { return each.key != "t/a"; });
     CHECK(copies.back().value == last);
+}
+
+TEST_CASE("a subscriber gets a retained message that has changed during its scan once", "[retained]") {
+    const bool has_record = GENERATE(false, true);
+    const std::size_t node = GENERATE(0U, 2U);
+    CAPTURE(has_record, node);
+    MqttWorld world(1, 3);
+    ScriptedClient device(world, clean_connect("d"), 1);
+    for (const char* name : {"t/a", "t/b", "t/c"}) device.publish(name, name, kQos1, true);
+    await_checkpoint(world);
+    SlowSubscriber subscriber(world, clean_connect("s"), node);
+    has_record ? (void)device.publish("t/b", "new", kQos1, true) : store_copy_alone(world, "t/b", "new");
+    world.pass(1'000);
+    subscriber.go_on();
+    world.pass(10'000);
+    REQUIRE(subscriber.take(2) == Texts{"t/c", "new"});
+    CHECK(subscriber.messages.back().retain == !has_record);
+}
+
+TEST_CASE("a session is owed a retained message without a record at another node too", "[retained]") {
+    const bool is_in_flight = GENERATE(false, true);
+    CAPTURE(is_in_flight);
+    MqttWorld world(1, 3);
+    ScriptedClient device(world, clean_connect("d"), 1);
+    for (const char* name : {"t/a", "t/b"}) device.publish(name, name, kQos1, true);
+    SlowSubscriber subscriber(world, lasting_connect("s"), 2);
+    store_copy_alone(world, is_in_flight ? "t/a" : "t/b", "new");
+    if (!is_in_flight) subscriber.go_on();
+    subscriber.disconnect();
+    ScriptedClient resumed(world, lasting_connect("s"), 0);
+    world.pass(10'000);
+    CHECK(resumed.take(1) == (is_in_flight ? Texts{"t/b", "new"} : Texts{"new"}));
+}
+
+TEST_CASE("a scan goes on at a new cut when too many retained messages have changed", "[retained]") {
+    constexpr std::size_t kNameBytes = 400, kNames = mq::kMaxOwedNameBytes / kNameBytes;
+    MqttWorld world(1, 3);
+    ScriptedClient device(world, clean_connect("d"), 1);
+    const auto publish_all = [&](std::string_view value) {
+        for (std::size_t each = 0; each < kNames; ++each)
+            device.publish("t/b" + std::to_string(each) + std::string(kNameBytes, 'x'), value, kQos1, true);
+    };
+    for (const char* name : {"t/a", "t/c", "t/d"}) device.publish(name, name, kQos1, true);
+    publish_all("old");
+    await_checkpoint(world);
+    SlowSubscriber subscriber(world, GENERATE(clean_connect("s"), lasting_connect("s")), 2);
+    publish_all("new");
+    store_copy_alone(world, "t/c", "alone");
+    subscriber.go_on();
+    world.pass(10'000);
+    const Texts got = subscriber.take(kNames + 2);
+    REQUIRE(got.size() > kNames);
+    CHECK(std::ranges::count(got, "old") == 0);
+    CHECK(std::ranges::count(got.begin(), got.begin() + kNames, "new") == kNames);
+    CHECK(Texts(got.end() - 2, got.end()) == Texts{"alone", "t/d"});
 }
 
 TEST_CASE("only the records from feature level 4 on set retained messages", "[retained]") {

@@ -27,6 +27,7 @@ inline constexpr std::size_t kMaxSharedFilterBytes = 1024;
 inline constexpr std::size_t kMaxUnreleased = 10'000, kMaxUnreleasedAtLimit = 100;
 inline constexpr std::size_t kSmallWillBytes = 1024;  // never refused for lack of memory
 inline constexpr std::size_t kMaxRetainedNameBytesInFlight = 64U << 10;
+inline constexpr std::size_t kMaxOwedNameBytes = 64U << 10;  // then a scan of retained messages takes a new cut
 inline constexpr std::size_t kMaxUnsentBytes = 256U << 10;   // then deliveries wait in the log
 inline constexpr std::size_t kLittleUnsentBytes = 4U << 10;  // the same, above half of kMaxTotalUnsentBytes
 inline constexpr std::size_t kMaxBacklogBytes = 16U << 10;   // of packets that must wait; then the node stops reading
@@ -75,6 +76,8 @@ inline constexpr std::uint64_t kCheckpointMs = 1'000;      // how often a sessio
 inline constexpr std::uint64_t kSharedSyncWaitMs = 1'000;  // and how long it then waits for another write
 // In a mesh, retained messages are followed at this pace. A new subscriber does not wait for it.
 inline constexpr std::uint64_t kRetainedPaceMs = 700;
+// The record and the copy of a retained publish mostly arrive within this time of each other.
+inline constexpr std::uint64_t kOtherWriteMs = 3'000;
 // A session with more subscription bytes waits as many times longer.
 inline constexpr std::size_t kCheckpointBytes = 64U << 10;
 // A session that has delivered nothing stores its position after so many records.

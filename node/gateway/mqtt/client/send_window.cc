@@ -35,10 +35,10 @@ bool SendWindow::has_capacity(QoS qos) {
     return false;
 }
 
-std::size_t SendWindow::retained_name_bytes() const {
+bool SendWindow::has_capacity_for_retained(QoS qos) {
     std::size_t bytes = 0;
     for (const Sent& each : sent_) bytes += each.message.is_retained ? each.message.topic.size() : 0;
-    return bytes;
+    return has_capacity(qos) && bytes <= kMaxRetainedNameBytesInFlight;
 }
 
 std::vector<SendWindow::Sent>::iterator SendWindow::find(PacketId id) {

@@ -28,7 +28,7 @@ class SendWindow {
     void set_size(std::uint16_t size) { size_ = size; }
     // Whether a message of that QoS may be sent now. If not, the task is woken when that may have changed.
     bool has_capacity(QoS qos);
-    std::size_t retained_name_bytes() const;
+    bool has_capacity_for_retained(QoS qos);
 
     // Requires has_capacity(). Returns whether an acknowledgement is due. A message that is too large for the client
     // counts as delivered. `receipt.place` is empty for a retained message.

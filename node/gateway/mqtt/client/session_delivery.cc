@@ -23,6 +23,7 @@ SessionDelivery::SessionDelivery(SessionCore& core, DeliveryState stored)
       begun_ms_(core.context().now_ms()),
       begun_at_(core.services.table.tail().position()) {
     is_cut_open_ = subscriptions_.has_scans();
+    for (const std::string& name : stored.owed_retained) owe(name, OwedMessages::Record::not_expected);
 }
 
 bool SessionDelivery::may_deliver() {
@@ -35,7 +36,9 @@ void SessionDelivery::advance() {
     is_cut_open_ = subscriptions_.has_scans();
     if (!may_deliver()) return;
     if (!subscriptions_.resume() || !send_repeats()) return;
+    for (const std::string& name : subscriptions_.take_deferred()) owe(name, OwedMessages::Record::not_expected);
     send_records();
+    if (owed_ && !is_cut_open_) send_owed();
     if (has_refused_shared_ && window_.has_capacity(QoS::at_least_once)) {
         has_refused_shared_ = false;
         core_.context().tasks.wake_waiting();
@@ -75,7 +78,7 @@ bool SessionDelivery::offer(const MqttMessage& message, const RecordPlace& place
     if (!core_.rights->allows(Operation::read, place.feed->name(), message.record.key)) return true;
     if (!window_.has_capacity(terms->qos)) return false;
     has_changed_ = window_.send(message, *terms, {0, place}) || has_changed_;
-    subscriptions_.on_sent(message, place);
+    on_sent(message, place);
     return true;
 }
 
@@ -88,7 +91,7 @@ void SessionDelivery::offer_relayed(const MqttMessage& message, std::string_view
         return;
     if (window_.has_capacity(QoS::at_most_once)) {
         window_.send(message, *terms, {});
-        subscriptions_.on_sent(message);
+        on_sent(message);
     } else if (!message.topic.starts_with("$SYS/")) {
         core_.context().report_gap("a subscriber misses a message of QoS 0 of '" + std::string(excerpt(message.topic)) +
                                    "', because it reads too slowly during an outage");
@@ -185,18 +188,19 @@ bool SessionDelivery::repeat(const InFlightMessage& stored) {
     }
     DeliveryTerms terms{stored.qos, stored.is_retained};
     if (message) terms = subscriptions_.terms_for(*message, place).value_or(terms);
+    if (message && message->retain && owed_) owed_->settle(message->topic);
     window_.repeat(message ? &*message : nullptr, terms);
     return true;
 }
 
-// A newer retained message must not precede the backlog. That has it too, unless its QoS is 0.
+// A newer retained message must not precede the backlog, which has no records of QoS 0.
 bool SessionDelivery::repeat_retained(const InFlightMessage& stored) {
     if (!core_.services.retained.need()) return core_.not_yet();
     std::optional<MqttMessage> message = core_.services.retained.find(stored.topic);
     if (message && !may_read_retained(*message)) message.reset();
     if (message && stored.offset != 0 && message->record.timestamp_ms != stored.offset) {
-        if (message->qos == QoS::at_most_once) subscriptions_.scan_again_from(stored.topic);
-        is_cut_open_ = subscriptions_.has_scans();
+        using enum OwedMessages::Record;
+        owe(stored.topic, message->qos == QoS::at_most_once ? not_expected : expected);
         message.reset();
     }
     DeliveryTerms terms{stored.qos};
@@ -212,19 +216,27 @@ bool SessionDelivery::repeat_retained(const InFlightMessage& stored) {
 bool SessionDelivery::send_retained(const SubscriptionSet::Scan& scan, std::size_t& steps) {
     const auto& [filter, subscription] = *scan.subscription;
     std::string from = subscription.retained_from.value_or("");
-    while (const auto message = core_.services.retained.next(filter, from, steps, scan.cut->horizon())) {
-        const DeliveryTerms terms = terms_of_one(subscription, *message, true);
-        const bool is_own = subscription.no_local && message->no_local_id == core_.client_id();
-        if (!is_own && may_read_retained(*message) && !subscriptions_.leaves_out(scan, *message)) {
-            if (!window_.has_capacity(terms.qos) || window_.retained_name_bytes() > kMaxRetainedNameBytesInFlight) {
-                subscriptions_.advance_scan(std::string(message->topic));
+    while (const auto found = core_.services.retained.next(filter, from, steps, scan.cut->horizon())) {
+        const MqttMessage& message = found->message;
+        const DeliveryTerms terms = terms_of_one(subscription, message, true);
+        const bool is_own = subscription.no_local && message.no_local_id == core_.client_id();
+        const bool is_wanted = !is_own && may_read_retained(message) && !subscriptions_.leaves_out(scan, message);
+        if (is_wanted && found->is_late) {
+            if (owed_ && owed_->is_full()) {
+                subscriptions_.renew_scan(std::string(message.topic));
+                return true;
+            }
+            owe(message.topic, OwedMessages::Record::expected);
+        } else if (is_wanted) {
+            if (!window_.has_capacity_for_retained(terms.qos)) {
+                subscriptions_.advance_scan(std::string(message.topic));
                 return false;
             }
-            window_.send(*message, terms, {});
-            subscriptions_.on_sent(*message);
+            window_.send(message, terms, {});
+            on_sent(message);
             has_changed_ = true;
         }
-        from.assign(message->topic).push_back('\0');
+        from.assign(message.topic).push_back('\0');
     }
     if (steps == 0) {
         subscriptions_.advance_scan(std::move(from));
@@ -234,6 +246,31 @@ bool SessionDelivery::send_retained(const SubscriptionSet::Scan& scan, std::size
     subscriptions_.advance_scan(std::nullopt);
     --steps;
     return true;
+}
+
+void SessionDelivery::owe(std::string_view name, OwedMessages::Record record) {
+    if (!owed_) owed_ = std::make_unique<OwedMessages>(core_);
+    owed_->add(name, record);
+}
+
+void SessionDelivery::send_owed() {
+    while (const std::optional<MqttMessage> message = owed_->next(*subscriptions_.reader())) {
+        std::optional<DeliveryTerms> terms = subscriptions_.terms_for(*message, {});
+        if (terms && may_read_retained(*message)) {
+            if (!window_.has_capacity_for_retained(terms->qos)) return;
+            terms->retain = true;
+            window_.send(*message, *terms, {});
+            subscriptions_.on_sent(*message);
+        }
+        owed_->settle(message->topic);
+        has_changed_ = true;
+    }
+    if (owed_->empty()) owed_.reset();
+}
+
+void SessionDelivery::on_sent(const MqttMessage& message, const RecordPlace& place) {
+    subscriptions_.on_sent(message, place);
+    if (message.retain && owed_) owed_->settle(message.topic);
 }
 
 // --- Storing ---
@@ -251,6 +288,7 @@ void SessionDelivery::on_tick() {
 
 void SessionDelivery::suspend() {
     subscriptions_.suspend();
+    if (owed_) owed_->suspend();
     window_.return_shared();
 }
 
@@ -269,6 +307,7 @@ bool SessionDelivery::store_changes_into(SessionDelta& delta) {
 
 void SessionDelivery::note_stored(DeliveryState& state) {
     if (core_.is_persistent()) window_.store_into(state);
+    if (core_.is_persistent() && owed_) state.owed_retained = owed_->names();
     if (FeedReader* reader = subscriptions_.reader()) stored_progress_ = reader->progress();
     has_changed_ = false;
 }

@@ -7,6 +7,7 @@
 #include <memory>
 
 #include "node/gateway/mqtt/client/early_lanes.h"
+#include "node/gateway/mqtt/client/owed_messages.h"
 #include "node/gateway/mqtt/client/subscription_set.h"
 
 namespace sedge::gateway::mqtt {
@@ -49,12 +50,16 @@ class SessionDelivery final : private FeedTarget, private ShareMember {
     bool repeat_retained(const InFlightMessage& stored);
     void send_records();
     bool send_retained(const SubscriptionSet::Scan& scan, std::size_t& steps);
+    void owe(std::string_view name, OwedMessages::Record record);
+    void send_owed();
+    void on_sent(const MqttMessage& message, const RecordPlace& place = {});
     void note_stored(DeliveryState& state);
 
     SessionCore& core_;
     SendWindow window_;
     SubscriptionSet subscriptions_;
     std::unique_ptr<EarlyLanes> early_;  // from the first offer_queued()
+    std::unique_ptr<OwedMessages> owed_;
     const std::uint64_t begun_ms_;
     const std::uint64_t begun_at_;  // in the sessions' log, behind the claim
     std::uint64_t stored_progress_ = 0;

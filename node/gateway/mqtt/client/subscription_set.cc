@@ -335,7 +335,7 @@ void SubscriptionSet::scan_after_outage() {
 // nullptr, and the task is woken, until it is found. During an outage a clean session takes what the node has.
 std::shared_ptr<RetainedCut> SubscriptionSet::find_cut(const std::vector<std::string_view>& filters) {
     SessionServices& services = core_.services;
-    if (core_.is_persistent()) {
+    if (core_.is_persistent() || scans_.front().is_renewed) {
         if (!resumed_start_) resumed_start_ = std::make_unique<SubscriptionStart>(core_);
         if (resumed_start_->advance(filters, filters) == SubscriptionStart::Outcome::found)
             return std::exchange(resumed_start_, nullptr)->cut();
@@ -354,9 +354,6 @@ std::shared_ptr<RetainedCut> SubscriptionSet::find_cut(const std::vector<std::st
 // Scans without a cut share one.
 SubscriptionSet::Scan* SubscriptionSet::next_scan() {
     SessionServices& services = core_.services;
-    if (early_scans_) {
-        for (const std::string& name : early_scans_->poll(core_.task, services.retained)) scan_again_from(name);
-    }
     if (outage_scans_ && reader()->is_fitted()) scan_after_outage();
     if (scans_.empty()) return nullptr;
     if (scans_.front().cut) return &scans_.front();
@@ -418,14 +415,14 @@ void SubscriptionSet::advance_scan(std::optional<std::string> from) {
     subscription.second.retained_from = std::move(from);
 }
 
-void SubscriptionSet::scan_again_from(std::string_view name) {
-    for (Subscriptions::value_type& each : subscriptions_) {
-        if (is_shared(each.first) || !matches(each.first, name)) continue;
-        std::optional<std::string>& from = each.second.retained_from;
-        if (!from) add_scan({&each});
-        if (!from || name < *from) from = std::string(name);
-        changed_.insert(each.first);
-    }
+void SubscriptionSet::renew_scan(std::string from) {
+    advance_scan(std::move(from));
+    const Scan& scan = scans_.front();
+    add_scan({.subscription = scan.subscription, .follows_outage = scan.follows_outage, .is_renewed = true});
+}
+
+std::vector<std::string> SubscriptionSet::take_deferred() {
+    return early_scans_ ? early_scans_->poll(core_.task, core_.services.retained) : std::vector<std::string>();
 }
 
 // A message from before SUBACK that is not retained may be newer than the retained one, which would follow it.

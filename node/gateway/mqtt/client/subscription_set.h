@@ -29,7 +29,7 @@ class SubscriptionSet {
     struct Scan {
         Subscriptions::value_type* subscription = nullptr;
         std::shared_ptr<RetainedCut> cut{};  // nullptr until it is found
-        bool is_new = false, follows_outage = false;
+        bool is_new = false, follows_outage = false, is_renewed = false;
     };
 
     // It holds what is stored, and reads nothing until resume().
@@ -72,8 +72,10 @@ class SubscriptionSet {
     bool has_scans() const { return !scans_.empty(); }
     // Notes how far next_scan() has come. Nothing ends it.
     void advance_scan(std::optional<std::string> from);
-    // The subscriptions that match get the retained messages from this MQTT topic on.
-    void scan_again_from(std::string_view name);
+    // Lets it go on from this MQTT topic at a later cut.
+    void renew_scan(std::string from);
+    // See EarlyScans::poll().
+    std::vector<std::string> take_deferred();
     bool has_no_local() const { return no_locals_ > 0; }
     std::size_t size_bytes() const { return bytes_; }
 

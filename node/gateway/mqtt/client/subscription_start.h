@@ -19,7 +19,7 @@ class SubscriptionStart {
 
     SubscriptionStart(SessionCore& core, std::uint64_t patience_ms)
         : core_(core), deadline_ms_(core.context().now_ms() + patience_ms) {}
-    // For a stored session that is still owed retained messages. It is never late, and always finds a cut.
+    // For a session that is still owed retained messages. It is never late, and always finds a cut.
     explicit SubscriptionStart(SessionCore& core) : core_(core), deadline_ms_(UINT64_MAX / 2), needs_cut_(true) {}
 
     // `retaining` are those of the filters that want retained messages. The task must wait() while it is pending.

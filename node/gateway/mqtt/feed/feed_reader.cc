@@ -337,10 +337,9 @@ std::uint64_t FeedReader::limit_of(const Attachment& attachment, std::uint32_t p
     return hold_ == nullptr ? UINT64_MAX : attachment.feed->offset_in(*hold_, partition).value_or(UINT64_MAX);
 }
 
-bool FeedReader::has_reached_hold() {
+bool FeedReader::has_reached(const Offsets& ends) {
     for (Attachment& each : attachments_) fit(each);
-    if (hold_ == nullptr || std::ranges::all_of(*hold_, [this](const TopicOffsets& each) { return has_passed(each); }))
-        return true;
+    if (std::ranges::all_of(ends, [this](const TopicOffsets& each) { return has_passed(each); })) return true;
     feeds_.wake_at_progress(task_.number());
     return false;
 }

@@ -79,7 +79,8 @@ class FeedReader {
     // No cursor of these topics passes the offsets until the next call; nullptr for none. They must stay valid.
     void hold_at(const Offsets* ends) { hold_ = ends; }
     // If not, the task is woken when that may have changed.
-    bool has_reached_hold();
+    bool has_reached(const Offsets& ends);
+    bool has_reached_hold() { return hold_ == nullptr || has_reached(*hold_); }
     // Makes all cursors stay where they are until the next catch_up().
     void freeze();
     // Offers records until the target refuses one, or each cursor is live or waits for a chunk.

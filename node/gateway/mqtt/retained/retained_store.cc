@@ -17,8 +17,6 @@ constexpr std::size_t kBytesPerMessage = 144;
 constexpr std::size_t kMaxClearedBytes = 1U << 20, kBytesPerCleared = 256;
 // A copy has so many headers and bytes more than its record.
 constexpr std::size_t kCopyHeaders = 4, kCopyHeaderBytes = 1024;
-// The record and the copy of an MQTT publish mostly arrive within this time of each other.
-constexpr std::uint64_t kOtherWriteMs = 3'000;
 
 bool is_own_figure(std::string_view name) { return name.starts_with("$SYS/") && !is_open_to_publishers({}, name); }
 
@@ -339,7 +337,7 @@ void RetainedStore::forget_cleared() {
 
 // --- For subscribers ---
 
-std::optional<MqttMessage> RetainedStore::message_within(const Slot& slot, const Horizon& horizon) const {
+std::optional<RetainedStore::Found> RetainedStore::message_within(const Slot& slot, const Horizon& horizon) const {
     const bool takes_copy = horizon.is_without_logs && !slot.local && slot.uncopied != nullptr &&
                             slot.copy.topic == slot.uncopied->topic && !slot.copy.place.is_exact() &&
                             slot.copy.message().version >= slot.uncopied->message().version;
@@ -348,15 +346,20 @@ std::optional<MqttMessage> RetainedStore::message_within(const Slot& slot, const
     const bool is_within =
         slot.local || slot.changed_at < horizon.changes ||
         (value.place.is_exact() && value.place.point.offset < value.topic->end_in(horizon.ends, value.place.partition));
-    if (!is_within) return std::nullopt;
-    MqttMessage message = value.message();
-    if (context_.ages.skips_expired(message)) return std::nullopt;
-    return message;
+    if (!is_within && value.place.is_exact()) return std::nullopt;
+    Found found{value.message(), !is_within};
+    if (is_within && context_.ages.skips_expired(found.message)) return std::nullopt;
+    return found;
+}
+
+std::optional<RetainedStore::Found> RetainedStore::find(std::string_view name, const Horizon& horizon) const {
+    const auto slot = slots_.find(name);
+    return slot == slots_.end() ? std::nullopt : message_within(slot->second, horizon);
 }
 
 std::optional<MqttMessage> RetainedStore::find(std::string_view name) const {
-    const auto found = slots_.find(name);
-    return found == slots_.end() ? std::nullopt : message_within(found->second, {});
+    const std::optional<Found> found = find(name, {});
+    return found ? std::optional(found->message) : std::nullopt;
 }
 
 bool RetainedStore::is_in_doubt(std::string_view name) const {
@@ -378,13 +381,10 @@ const MappedTopic* RetainedStore::holder_of(std::string_view name) const {
     return found == slots_.end() ? nullptr : found->second.shown().topic;
 }
 
-std::optional<MqttMessage> RetainedStore::next(std::string_view filter, std::string& from, std::size_t& steps,
-                                               const Horizon& horizon) const {
+std::optional<RetainedStore::Found> RetainedStore::next(std::string_view filter, std::string& from, std::size_t& steps,
+                                                        const Horizon& horizon) const {
     const std::size_t wildcard = filter.find_first_of("+#");
-    if (wildcard == std::string_view::npos) {
-        const auto found = from <= filter ? slots_.find(filter) : slots_.end();
-        return found == slots_.end() ? std::nullopt : message_within(found->second, horizon);
-    }
+    if (wildcard == std::string_view::npos) return from <= filter ? find(filter, horizon) : std::nullopt;
     const std::string_view prefix = filter.substr(0, wildcard == 0 ? 0 : wildcard - 1);  // "a/#" also matches "a"
     auto each = slots_.lower_bound(std::max<std::string_view>(prefix, from));
     for (; each != slots_.end() && each->first.starts_with(prefix); ++each, --steps) {

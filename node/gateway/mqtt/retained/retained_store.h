@@ -35,6 +35,12 @@ class RetainedStore {
         bool is_without_logs = false;  // they cannot be read, so versions decide between a record and a later copy
     };
 
+    struct Found {
+        MqttMessage message;
+        // It lies beyond the horizon, and must not be sent. Its record has not been read, and may never be stored.
+        bool is_late = false;
+    };
+
     // What the reader of a record knows of its age.
     struct Arrival {
         std::uint64_t after_changes = 0;  // the partition did not have it yet when changes() had this value
@@ -80,6 +86,8 @@ class RetainedStore {
     // --- For subscribers. A result is valid until the next poll or response, and has not expired. ---
     std::uint64_t changes() const { return changes_; }
     std::optional<MqttMessage> find(std::string_view name) const;
+    // Nothing if the message's record lies beyond the horizon.
+    std::optional<Found> find(std::string_view name, const Horizon& horizon) const;
     // Whether its last copy may be that of a record which the store has not been given yet, and so be the later.
     bool is_in_doubt(std::string_view name) const;
     // Whether the message's record is known to lie at or behind these ends.
@@ -89,8 +97,8 @@ class RetainedStore {
     // Looks for the first message that matches the filter and whose topic is not before `from`, and moves `from` there.
     // Each message that it examines costs a step. If the steps run out, it returns nothing and `from` tells where to go
     // on.
-    std::optional<MqttMessage> next(std::string_view filter, std::string& from, std::size_t& steps,
-                                    const Horizon& horizon) const;
+    std::optional<Found> next(std::string_view filter, std::string& from, std::size_t& steps,
+                              const Horizon& horizon) const;
 
     std::size_t size() const { return messages_; }
     std::size_t size_bytes() const { return bytes_; }
@@ -126,7 +134,7 @@ class RetainedStore {
     void drop_uncopied_if(const std::function<bool(const Slot&)>& is_outdated);
     void recount(Slots::iterator slot);
     void forget_cleared();
-    std::optional<MqttMessage> message_within(const Slot& slot, const Horizon& horizon) const;
+    std::optional<Found> message_within(const Slot& slot, const Horizon& horizon) const;
 
     EngineContext& context_;
     MeshView& mesh_;
