@@ -1,6 +1,7 @@
 #include "node/io/quota/throttle.h"
 
 #include <algorithm>
+#include <asio/post.hpp>
 #include <chrono>
 #include <utility>
 
@@ -11,7 +12,9 @@ namespace sedge::node {
 // Waiting flows need no wake-up here, because the timer runs as long as there are any.
 void Throttle::set_rate(std::uint64_t bytes_per_second) {
     bytes_per_second_.store(bytes_per_second, std::memory_order_relaxed);
-    limiter_.set_rate(bytes_per_second, coarse_monotonic_ms());
+    asio::post(timer_.get_executor(), [self = shared_from_this(), bytes_per_second] {
+        self->limiter_.set_rate(bytes_per_second, coarse_monotonic_ms());
+    });
 }
 
 RateLimiter::Flow Throttle::add(std::function<void()> resume) {

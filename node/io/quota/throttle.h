@@ -20,7 +20,7 @@ class Throttle : public std::enable_shared_from_this<Throttle> {
     // Any thread. There is no limit at first.
     explicit Throttle(asio::io_context& context) : timer_(context) {}
 
-    // 0 is no limit.
+    // Any thread. 0 is no limit. It holds for all that is posted to the network thread afterwards.
     void set_rate(std::uint64_t bytes_per_second);
 
     // Any thread. As set_rate() has set it.

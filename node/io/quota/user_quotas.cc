@@ -70,10 +70,8 @@ void UserQuotas::refresh() {
 
 void UserQuotas::apply(User& user, const Quota& quota) {
     if (std::exchange(user.quota, quota) == quota) return;
-    network_.post([throttles = user.throttles, quota] {
-        throttles.in->set_rate(quota.bytes_in);
-        throttles.out->set_rate(quota.bytes_out);
-    });
+    user.throttles.in->set_rate(quota.bytes_in);
+    user.throttles.out->set_rate(quota.bytes_out);
 }
 
 void UserQuotas::disconnect_excess(User& user) {

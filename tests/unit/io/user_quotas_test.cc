@@ -1,8 +1,11 @@
 #include "node/io/quota/user_quotas.h"
 
 #include <catch2/catch.hpp>
+#include <future>
 #include <map>
 #include <vector>
+
+#include "node/io/quota/throttle.h"
 
 namespace sedge::node {
 namespace {
@@ -38,6 +41,13 @@ TEST_CASE_METHOD(QuotaUsers, "all credentials of a user share its quotas", "[use
     CHECK(admit({Principal::Kind::admin}).value().throttles.out == nullptr);
     first.reset();
     CHECK(admit(kAnnsKey));
+}
+
+TEST_CASE_METHOD(QuotaUsers, "a first connection has its rate while the network thread is busy", "[user_quotas]") {
+    std::promise<void> released;
+    network.post([wait = released.get_future().share()] { wait.wait(); });
+    CHECK(admit(kAnnsKey).value().throttles.out->bytes_per_second() == 500);
+    released.set_value();
 }
 
 TEST_CASE_METHOD(QuotaUsers, "reconnecting leads to the same token buckets", "[user_quotas]") {
