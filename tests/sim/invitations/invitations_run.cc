@@ -53,13 +53,15 @@ class InvitationsRun {
         std::string name;
         PublicKey key{};
         bool has_asked = false;
-        bool is_too_late = false;  // it first asked after the deletion was acknowledged
-        bool was_user = false;     // a node has said so
+        bool is_too_late = false;                 // it first asked after the deletion was acknowledged
+        bool was_user = false;                    // a node has said so
+        std::vector<std::uint64_t> first_runs{};  // the nodes' nonces when it first asked
         bool may_be_removed = false, is_removed = false;
     };
 
     void dial_later(Invitee& invitee);
     void dial(Invitee& invitee);
+    void note_admission(Invitee& invitee, std::size_t node);
     void note_user(Invitee& invitee);
     void disturb();
     void remove(Invitee& invitee);
@@ -106,9 +108,12 @@ void InvitationsRun::dial(Invitee& invitee) {
         return dial_later(invitee);
     const node::Broker& broker = hub_.node(node).broker();
     const auto guest = broker.authenticate(kInvitationKey);
-    if (broker.authenticate(invitee.key)) note_user(invitee);
+    if (broker.authenticate(invitee.key)) note_admission(invitee, node);
     if (broker.authenticate(invitee.key) || !guest) return dial_later(invitee);
-    if (!std::exchange(invitee.has_asked, true)) invitee.is_too_late = is_deleted_;
+    if (!std::exchange(invitee.has_asked, true)) {
+        invitee.is_too_late = is_deleted_;
+        for (std::size_t each = 0; each < hub_.size(); ++each) invitee.first_runs.push_back(hub_.node(each).nonce());
+    }
     time_.note(invitee.name + " enrols at n" + std::to_string(node + 1) + " with key " +
                std::to_string(invitee.key[0]));
     const std::string key = to_z85(invitee.key);
@@ -129,6 +134,12 @@ void InvitationsRun::dial(Invitee& invitee) {
         hub_.disconnect(connection);
         dial_later(invitee);
     });
+}
+
+// A node that has restarted goes by its vote until it learns the chosen value, and a rival may still win the name.
+void InvitationsRun::note_admission(Invitee& invitee, std::size_t node) {
+    require(invitee.has_asked && !invitee.is_too_late, "a node admits a site that had no right to enrol");
+    if (hub_.node(node).nonce() == invitee.first_runs[node]) note_user(invitee);
 }
 
 void InvitationsRun::note_user(Invitee& invitee) {
@@ -178,9 +189,19 @@ void InvitationsRun::remove(Invitee& invitee) {
 
 void InvitationsRun::check_users() {
     const std::vector<UserInfo> users = std::get<ListUsersResponse>(world_.ask(hub_, ListUsersRequest{})).users;
+    const auto is_listed = [&](const Invitee& invitee) {
+        const auto user = std::ranges::find(users, invitee.name, &UserInfo::name);
+        return user != users.end() && user->public_key == to_z85(invitee.key);
+    };
+    for (Invitee& each : invitees_) {
+        if (is_listed(each)) note_user(each);
+        for (std::size_t node = 0; node < hub_.size(); ++node)
+            require(hub_.node(node).broker().authenticate(each.key).has_value() == is_listed(each),
+                    "the nodes disagree about a site's key");
+    }
     for (const Invitee& each : invitees_) {
         const auto user = std::ranges::find(users, each.name, &UserInfo::name);
-        const bool is_user = user != users.end() && user->public_key == to_z85(each.key);
+        const bool is_user = is_listed(each);
         if (is_user && each.is_removed) violated(each.name + " was removed, and has come back");
         if (!is_user && each.was_user && !each.may_be_removed) violated(each.name + " has enrolled, and is no user");
         const std::vector<Permission> own_topics{{Operation::manage, ResourceKind::topic, each.name + ".*"}};
