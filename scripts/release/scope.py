@@ -2,7 +2,7 @@
 
 from .parts import fuzz_targets
 
-_NEVER_RUN = ("*.md", "docs", "scripts/release", "tests/release", "scripts/linting", ".ci")
+_NEVER_RUN = ("*.md", "docs", "scripts/release", "tests/release", "scripts/linting", ".ci", "*/make_corpus.cc")
 _BENCHMARKS = ("scripts/bench*",)
 _IN_PROCESS_TESTS = ("tests/sim", "tests/unit", "tests/fuzz", "tests/contract")
 _TESTS_OF_PROGRAMS = (
