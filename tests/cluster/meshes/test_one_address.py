@@ -28,7 +28,8 @@ class Keepalived:
         config.write_text(shipped.replace("192.0.2.10", COMMON).replace("script_user sedge", "script_user root"))
         command = [*box.prefix, "setpriv", "--pdeathsig=TERM", "keepalived"]
         command += ["--dont-fork", "--vrrp", "--log-console", "--no-syslog", "-f", config]
-        for option in ("pid", "vrrp_pid"):
+        # The boxes share /run, and keepalived 2.3 also locks the files of the processes that it does not start.
+        for option in ("pid", "vrrp_pid", "checkers_pid", "bfd_pid"):
             box.data.with_suffix(f".{option}").unlink(missing_ok=True)
             command.append(f"--{option}={box.data}.{option}")
         environment = box.environment | {"PATH": f"{BIN}:{os.environ['PATH']}:/usr/sbin"}
