@@ -15,6 +15,8 @@ _NOT_SIMULATED = (*_TESTS_OF_PROGRAMS, *_BENCHMARKS, *_SHELL, "tests/unit", "tes
 _NOT_IN_LINK_WORLD = (*_NOT_SIMULATED, "node/gateway/http_api", "node/gateway/zmq_plain")
 # The other simulators share the links' world, but not its scenarios.
 _LINK_SCENARIOS = "tests/sim/link/*_run.*"
+# Only a part that runs the whole of scripts/test starts these, and no other test imports them.
+_MESH_TESTS = "tests/cluster/meshes/test_*.py"
 _ONLY_RUN_BY = {"sim.invitations": "tests/sim/invitations"}
 
 _UNUSED: dict[str, tuple[str, ...]] = {
@@ -40,6 +42,8 @@ def unused_by(part: str) -> tuple[str, ...]:
     """As git's pathspecs."""
     group, _, name = part.partition(".")
     unused = (*_NEVER_RUN, *_UNUSED.get(part, _UNUSED.get(group, ())))
+    if part != "debian_13":
+        unused += (_MESH_TESTS,)
     if group == "sim":
         unused += tuple(path for owner, path in _ONLY_RUN_BY.items() if owner != part)
     return (*unused, *_other_fuzzers(name.split("+"))) if group == "fuzz" else unused
