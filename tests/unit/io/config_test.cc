@@ -1,5 +1,7 @@
 #include "node/io/config/config.h"
 
+#include <unistd.h>
+
 #include <catch2/catch.hpp>
 #include <cstdio>
 #include <cstdlib>
