@@ -54,8 +54,8 @@ add_library(sedge_options INTERFACE)
 if(PROJECT_IS_TOP_LEVEL)
     target_compile_options(sedge_options INTERFACE -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion
         -Wnon-virtual-dtor -Wold-style-cast)
-    # Only with Debian 12's compilers: a newer one's new warning must not stop a user's build.
-    if("${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 12|Clang 14)[.]")
+    # Only with the compilers that Sedge is tested with: another one's new warning must not stop a user's build.
+    if("${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 12|GNU 16|Clang 14)[.]")
         target_compile_options(sedge_options INTERFACE -Werror)
     endif()
 else()

@@ -146,15 +146,11 @@ void a_kill_loses_nothing_reported_and_tears_no_write(JournalWorld& world) {
 }
 
 void an_inline_commit_is_stored_when_it_returns(JournalWorld& world) {
-    std::uint64_t stored = 0;
     {
         JournalProcess process(world);
         process.roll("state");
         for (std::uint64_t offset = 0; offset < 20; ++offset) {
-            if (process.commit_inline({batch_entry(offset)}))
-                ++stored;
-            else
-                process.store({batch_entry(offset)});
+            if (!process.commit_inline({batch_entry(offset)})) process.store({batch_entry(offset)});
         }
         process.kill();
     }

@@ -49,8 +49,8 @@ class BrokenPathsWorld {
     std::vector<HealthProblem> problems_at(std::size_t index) {
         const Response response = mesh_.call(index, ClusterHealthRequest{});
         const auto* health = std::get_if<ClusterHealthResponse>(&response.body);
-        std::vector<HealthProblem> problems =
-            health != nullptr ? health->problems : std::vector<HealthProblem>{{"no response", {}, {}}};
+        std::vector<HealthProblem> problems{{"no response", {}, {}}};
+        if (health != nullptr) problems = health->problems;
         std::erase_if(problems,
                       [](const HealthProblem& each) { return !node::needs_action(each) || each.kind == "clock_off"; });
         return problems;

@@ -135,7 +135,8 @@ class ShipRun final : private Reporter {
     }
 
     void start() {
-        State state = saved_.empty() ? State{"logs", {{keeper_.followed_path()}}} : decode_state(saved_).value();
+        State state{"logs", {{keeper_.followed_path()}}};
+        if (!saved_.empty()) state = decode_state(saved_).value();
         state.tracks.front().is_pattern = has_wildcards(keeper_.followed_path());
         for (Generation& each : state.tracks.front().generations) {
             if (bug_ == ShipBug::forget_sketches) each.sketch = {};
