@@ -1,6 +1,6 @@
 module sedge-example
 
-go 1.19
+go 1.27.0
 
 require (
 	github.com/pebbe/zmq4 v1.4.0

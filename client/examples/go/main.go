@@ -7,6 +7,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log"
@@ -81,10 +82,8 @@ func (c *client) connect(address, meshKey, identity string) error {
 			setKey(c.socket.SetCurvePublickey, identity, "public-key"),
 			setKey(c.socket.SetCurveSecretkey, identity, "secret-key"))
 	}
-	for _, err := range results {
-		if err != nil {
-			return err
-		}
+	if err := cmp.Or(results...); err != nil {
+		return err
 	}
 	if !strings.Contains(address, "://") {
 		address = "tcp://" + address
@@ -95,7 +94,7 @@ func (c *client) connect(address, meshKey, identity string) error {
 // request retries until the timeout, and returns any other error at once.
 func (c *client) request(api string, request fields) (response, error) {
 	deadline := time.Now().Add(timeout)
-	for pause := 50 * time.Millisecond; ; {
+	for pause := 50 * time.Millisecond; ; pause = min(2*pause, time.Second) {
 		h, err := c.exchange(api, request)
 		switch {
 		case zmq.AsErrno(err) == zmq.Errno(syscall.EAGAIN):
@@ -107,9 +106,6 @@ func (c *client) request(api string, request fields) (response, error) {
 			return response{}, fmt.Errorf("%s: %s", h.Error, h.Fields.Message)
 		}
 		time.Sleep(pause)
-		if pause < time.Second {
-			pause *= 2
-		}
 	}
 }
 
@@ -148,9 +144,7 @@ func run(topic, key, value string) error {
 	}
 	defer socket.Close()
 	address, _, _ := strings.Cut(os.Getenv("SEDGE_NODES"), ",")
-	if address == "" {
-		address = "127.0.0.1:7701"
-	}
+	address = cmp.Or(address, "127.0.0.1:7701")
 	c := client{socket: socket}
 	if err := c.connect(address, os.Getenv("SEDGE_MESH_KEY"), os.Getenv("SEDGE_IDENTITY")); err != nil {
 		return err
