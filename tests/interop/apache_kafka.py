@@ -12,10 +12,10 @@ MODULES = ("kafka_2.13", "kafka-tools", "connect-runtime", "connect-json", "conn
 CLUSTER_ID = "c2VkZ2UtaW50ZXJvcC10ZQ"
 
 
-def kafka_class_path(version: str = KAFKA_VERSION, modules: Sequence[str] = MODULES) -> str:
+def kafka_class_path(modules: Sequence[str] = MODULES) -> str:
     """By default of the broker, the tools, Connect and MirrorMaker. They log to standard error."""
-    artifacts = [f"org.apache.kafka:{module}:{version}" for module in modules]
-    jars = class_path("org.slf4j:slf4j-simple:1.7.36", *artifacts).split(":")
+    artifacts = [f"org.apache.kafka:{module}:{KAFKA_VERSION}" for module in modules]
+    jars = class_path("org.slf4j:slf4j-simple:2.0.20", *artifacts).split(":")
     return ":".join(jar for jar in jars if not Path(jar).name.startswith("log4j-slf4j"))
 
 

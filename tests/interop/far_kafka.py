@@ -12,7 +12,6 @@ from uplink_proxy import UplinkProxy
 
 from .apache_kafka import kafka_class_path, log_level, plan_brokers
 from .jvm import PATIENCE_S, Jvm
-from .maven import NEWEST_KAFKA_VERSION
 from .site import Site
 
 BROKERS = 3
@@ -32,7 +31,7 @@ class FarKafka:
         self.lines: list[UplinkProxy] = []
         self.secure_addresses: list[str] = []
         self._site, self._runs = site, 0
-        self._class_path = kafka_class_path(NEWEST_KAFKA_VERSION, ("kafka_2.13", "kafka-tools"))
+        self._class_path = kafka_class_path(("kafka_2.13", "kafka-tools"))
         self._plans = plan_brokers(site.folder, BROKERS, self._settings)
         self._brokers: dict[int, Jvm] = {}
         self._bootstrap = ",".join(plan.address for plan in self._plans)

@@ -13,7 +13,7 @@ from .site import Site
 
 ARTIFACTS = (
     "org.apache.hadoop:hadoop-client-minicluster:3.5.0",
-    "org.slf4j:slf4j-simple:1.7.36",
+    "org.slf4j:slf4j-simple:2.0.20",
 )
 
 

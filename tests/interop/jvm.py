@@ -26,6 +26,7 @@ class Jvm:
         self.log_path = log_path
         self.expected_to_run = True
         usual = [*THRIFTY_JVM, "-XX:-UsePerfData", "-Djava.net.preferIPv4Stack=true", f"-Djava.io.tmpdir={folder}"]
+        usual.append("--enable-native-access=ALL-UNNAMED")  # or Java warns of the codecs amid a program's output
         command = ["java", *usual, "-Dfile.encoding=UTF-8", *options, "-cp", class_path, *map(str, words)]
         with log_path.open("wb") as log:
             self.process = subprocess.Popen(

@@ -9,8 +9,7 @@ from pathlib import Path
 from . import OUTPUT, ROOT
 
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "sedge"
-KAFKA_VERSION = "4.1.2"
-NEWEST_KAFKA_VERSION = "4.4.0"  # the far side of links, and the peer of the benchmarks
+KAFKA_VERSION = "4.4.0"
 # For short runs on few cores, these options save processor time.
 THRIFTY_JVM = ("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")
 BUILD_TIMEOUT_S = 3600
@@ -24,6 +23,8 @@ DEPENDENCY = "<dependency><groupId>{}</groupId><artifactId>{}</artifactId><versi
 
 
 def run_maven(folder: Path, *words: str) -> None:
+    if not shutil.which("mvn"):
+        raise SystemExit("mvn is not on the PATH: install Java 25 and Maven 3.10")
     command = ["mvn", "--batch-mode", "--no-transfer-progress", f"-Dmaven.repo.local={CACHE / 'maven'}", *words]
     environment = {**os.environ, "MAVEN_OPTS": " ".join([*THRIFTY_JVM, os.environ.get("MAVEN_OPTS", "")])}
     for _ in range(2):  # a download can fail for a moment
@@ -36,7 +37,7 @@ def run_maven(folder: Path, *words: str) -> None:
 
 
 def class_path(*artifacts: str) -> str:
-    """Of artifacts such as "org.slf4j:slf4j-simple:1.7.36", with all that they need at run time."""
+    """Of artifacts such as "org.slf4j:slf4j-simple:2.0.20", with all that they need at run time."""
     pom = POM.format("".join(DEPENDENCY.format(*artifact.split(":")) for artifact in artifacts))
     folder = CACHE / "class-paths" / hashlib.sha256(pom.encode()).hexdigest()[:16]
     listing = folder / "class-path"
@@ -44,7 +45,7 @@ def class_path(*artifacts: str) -> str:
         print(f"   fetching {', '.join(artifacts)}", flush=True)
         folder.mkdir(parents=True, exist_ok=True)
         (folder / "pom.xml").write_text(pom)
-        goal = "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:build-classpath"
+        goal = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:build-classpath"
         run_maven(folder, goal, "-DincludeScope=runtime", f"-Dmdep.outputFile={listing}")
     return listing.read_text()
 

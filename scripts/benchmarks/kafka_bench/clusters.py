@@ -9,7 +9,6 @@ from contextlib import ExitStack
 from pathlib import Path
 
 from interop.apache_kafka import kafka_class_path, log_level, plan_brokers
-from interop.maven import NEWEST_KAFKA_VERSION
 
 from free_ports import free_base_port
 
@@ -21,7 +20,7 @@ BROKER_HEAP = ("-Xms1G", "-Xmx1G")
 
 
 def java(*words: object) -> list[str]:
-    class_path = kafka_class_path(NEWEST_KAFKA_VERSION, ("kafka_2.13", "kafka-tools"))
+    class_path = kafka_class_path(("kafka_2.13", "kafka-tools"))
     return ["java", *KAFKA_JVM, log_level("error"), "-cp", class_path, *map(str, words)]
 
 

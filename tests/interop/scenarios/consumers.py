@@ -10,10 +10,9 @@ from .. import OUTPUT
 from ..apache_kafka import kafka_class_path
 from ..compare import check_same
 from ..jvm import PATIENCE_S
-from ..maven import NEWEST_KAFKA_VERSION
 from ..site import PARTITIONS, Site
 
-CONFLUENT_KAFKA_VERSION = "2.16.1"
+CONFLUENT_KAFKA_VERSION = "2.16.2"
 PACKAGES = OUTPUT / f"confluent-kafka-{CONFLUENT_KAFKA_VERSION}"
 PROGRAMS = Path(__file__).parents[1]
 TOPIC = "site.lines"
@@ -21,7 +20,7 @@ GROUP_TOOL = "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand"
 
 
 def class_path() -> str:
-    return kafka_class_path(NEWEST_KAFKA_VERSION, ["kafka-tools"])
+    return kafka_class_path(["kafka-tools"])
 
 
 class Group:

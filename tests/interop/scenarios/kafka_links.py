@@ -10,7 +10,7 @@ from harness.real_lines import lines_of_this_machine
 
 from ..far_kafka import PASSWORD, USERS, FarKafka
 from ..jvm import PATIENCE_S
-from ..maven import NEWEST_KAFKA_VERSION
+from ..maven import KAFKA_VERSION
 from ..site import PARTITIONS, Site
 
 LINK = "cloud"
@@ -268,7 +268,7 @@ def check_quota(links: Links) -> None:
 
 def run(site: Site) -> str:
     links, lines = Links(site), real_lines(site.link_lines)
-    site.say(f"Kafka {NEWEST_KAFKA_VERSION} runs")
+    site.say(f"Kafka {KAFKA_VERSION} runs")
     few = lines[:2_000]
     check_logins(links, few)
     check_proxy(links, few)

@@ -8,7 +8,7 @@ from ..site import PARTITIONS, Site
 
 MAIN_CLASSES = {
     "topics": "org.apache.kafka.tools.TopicCommand",
-    "configs": "kafka.admin.ConfigCommand",
+    "configs": "org.apache.kafka.tools.ConfigCommand",
     "consumer-groups": "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand",
     "console-consumer": "org.apache.kafka.tools.consumer.ConsoleConsumer",
     "get-offsets": "org.apache.kafka.tools.GetOffsetShell",
@@ -71,6 +71,7 @@ def check_group_without_its_coordinator(site: Site, tools: Tools, ends: dict[int
     read = tools.run(
         "console-consumer", f"--topic {TOPIC} --group {GROUP} --from-beginning --max-messages {len(site.lines)}"
     )
+    read = re.sub(r"\AThe consumer rebalance protocol .*\n", "", read)  # the tool's advertisement
     assert Counter(read.splitlines()[:-1]) == Counter(site.lines), "the console consumer printed other lines"
     site.kill_coordinator()
     expect(tools.positions(), {partition: (end, end, 0) for partition, end in ends.items()})
