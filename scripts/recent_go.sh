@@ -1,9 +1,9 @@
 # shellcheck shell=bash
-# Sourced after common.sh, by the scripts that build other projects' Go code.
+# Sourced after common.sh, by the scripts that build Go code.
 
 # Debian 12's Go is too old for them. It can fetch a newer one as a module, though, and verifies it like any other.
 use_recent_go() {
-    local go_release=1.26.8 toolchain="${root:?}/build/go" module
+    local go_release=1.27.5 toolchain="${root:?}/build/go" module
     [ -z "$(go env GOTOOLCHAIN)" ] || return 0  # from 1.21 on Go does so by itself
     if [ ! -x "$toolchain/bin/go" ]; then
         module="golang.org/toolchain@v0.0.1-go$go_release.linux-$(go env GOARCH)"
