@@ -137,7 +137,7 @@ Records GroupConsumer::Impl::poll(std::uint32_t timeout_ms) {
         const std::uint64_t now_ms = Connection::now_ms();
         const auto left_ms = until_ms - std::min(until_ms, now_ms);
         const auto wait_ms = static_cast<std::uint32_t>(std::min<std::uint64_t>(left_ms, std::min(kLookAtGroupMs, options_.session_ms / 100)));
-        if (is_paused_ || !owns()) {  // perhaps only for a moment: nobody else has its partitions as long as the group knows it
+        if (is_paused_ || !owns() || has_uncommitted_rewind()) {  // perhaps only for a moment: nobody else has its partitions as long as the group knows it
             if (left_ms == 0) return {};
             wait_for_news(wait_ms);
             continue;
@@ -335,6 +335,12 @@ void GroupConsumer::Impl::commit_beginnings() {
     if (begun_.empty() || Connection::now_ms() < commit_begun_ms_) return;
     if (commit(begun_, kStartMs).ok()) begun_.clear();
     commit_begun_ms_ = Connection::now_ms() + kStartMs;
+}
+
+// With a log, the group may have gone back too, to a time before this member joined. Only a commit shows that it has not.
+bool GroupConsumer::Impl::has_uncommitted_rewind() const {
+    const std::lock_guard lock(mutex_);
+    return !gone_back_.empty();
 }
 
 // A reader goes back to the start of a log in which it knows no epoch. The group's commit may know one.

@@ -48,6 +48,10 @@ def test_a_member_goes_on_at_the_end_of_the_copy(new_node, name, tmp_path, membe
             else:
                 command.run("consume", name, "-g", "g", "-e")
 
+        def wait_for_commit(offset):
+            row = f"{name}\t0\t{offset}\t"
+            wait_until(lambda: jobs() and row in command.lines("group", "describe", "g")[-1], f"the commit of {offset}")
+
         work("a", "b")
         node.stop()
         shutil.copytree(node.data, tmp_path / "copy")
@@ -55,10 +59,11 @@ def test_a_member_goes_on_at_the_end_of_the_copy(new_node, name, tmp_path, membe
         work("c")
         jobs = jobs or stack.enter_context(member(node, name, tmp_path))
         work("d")
-        wait_until(lambda: jobs() and f"{name}\t0\t4\t" in command.lines("group", "describe", "g")[-1], "the commit")
+        wait_for_commit(4)
         node.stop()
         shutil.rmtree(node.data)
         shutil.move(tmp_path / "copy", node.data)
         node.start()
         work("e")
+        wait_for_commit(3)  # a member that the copy does not know has joined again by then
         assert jobs() == list("de" if joins_late else "abcde")

@@ -12,6 +12,7 @@ from .._net.router import Router
 from .._runtime.logs import log
 from .._runtime.pacing import Backoff, Signal, spawn
 from .._wire.batches import split_batches
+from .._wire.fields import Fields
 from .._wire.messages import Response
 from ..errors import DamagedError, OffsetOutOfRangeError, RetriableError, SedgeError, UnknownTopicError
 from ..records import Isolation, Start, TopicPartition
@@ -57,6 +58,7 @@ class Fetcher:
         """Replaced and never changed, so that any thread can read it."""
         self.topic_ids_at_join: dict[str, bytes] = {}
         self.on_start_found: Callable[[Progress], None] = lambda _: None
+        self.member_name: Callable[[], str] = str
         self._router, self._inbox, self._options = router, inbox, options
         self._fetch_bytes = fetch_bytes = options.fetch_bytes
         self._readers: dict[Progress, asyncio.Task[None]] = {}
@@ -164,12 +166,15 @@ class Fetcher:
         async with self._waiting_fetches:
             return await self._request(partition, offset, 1, 0, "uncommitted", {})
 
+    async def check_membership(self) -> None:
+        if self._options.group is None:
+            return
+        fields = await self._describe_group()
+        if fields is None or self.member_name() not in (each.get("member", str) for each in fields.children("members")):
+            raise RetriableError(f"group {self._options.group!r} does not know this member, which will join again")
+
     async def committed(self, partition: TopicPartition) -> Position:
-        try:
-            fields = (await self._router.request("describe_group", {"group": self._options.group})).fields
-        except RetriableError:
-            raise
-        except SedgeError:  # the group may have gone with the disk
+        if (fields := await self._describe_group()) is None:
             return Position(0)
         rows = zip(fields.rows("offsets", str, int, int), fields.rows("offset_details", int), strict=False)
         return next((Position(row[2], epoch) for row, (epoch,) in rows if tuple(row[:2]) == partition), Position(0))
@@ -178,6 +183,14 @@ class Fetcher:
         if seconds >= _WARN_AFTER_S and monotonic() >= self._warned_at + _WARN_EVERY_S:
             self._warned_at = monotonic()
             log.warning("cannot read %s, still trying: %s", partition, error)
+
+    async def _describe_group(self) -> Fields | None:
+        try:
+            return (await self._router.request("describe_group", {"group": self._options.group})).fields
+        except RetriableError:
+            raise
+        except SedgeError:  # the group may have gone with the disk
+            return None
 
     async def _request_records(self, partition: TopicPartition, offset: int, wait_ms: int) -> Fetched:
         options = self._options

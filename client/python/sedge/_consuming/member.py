@@ -37,6 +37,7 @@ class Member:
         # A partition has gone while the application held records of it, which its next owner reads again.
         self._has_lost_records = False
         fetcher.on_start_found = self._on_start_found
+        fetcher.member_name = lambda: self.session.applied.member
 
     async def join(self) -> None:
         if not self._tasks:

@@ -71,6 +71,9 @@ class Source(Protocol):
     async def committed(self, partition: TopicPartition) -> Position:
         """The group's commit as the mesh has it now; offset 0 if it is unknown."""
 
+    async def check_membership(self) -> None:
+        """Raises RetriableError unless the group, if there is one, knows this member."""
+
     def on_trouble(self, partition: TopicPartition, error: SedgeError, seconds: float) -> None: ...
 
 
@@ -143,6 +146,7 @@ class PartitionReader:
                 )
                 error.next_offset = diverged.log_start
                 raise error from None
+            await self._source.check_membership()  # the group may have gone back too, to before this member joined
             self._jump(await self._find_first_unseen(diverged.log_start), _REPLACED)
 
     async def _fetch(self) -> None:
