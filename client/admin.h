@@ -30,7 +30,7 @@ using TopicConfig = std::vector<std::pair<std::string, std::string>>;
 struct NewTopic {
     std::string name;
     std::uint32_t partitions = 1;
-    std::uint32_t replicas = 1;  // kDefaultReplicas: the node's default_replicas
+    std::uint32_t replicas = kDefaultReplicas;  // the node's default_replicas
     TopicConfig config{};
 };
 

@@ -338,7 +338,9 @@ void Node::create_loop() {
     };
     hooks.housekeeping = [this](Now now) { housekeeping(now); };
     hooks.look_at_disk = [this] {
-        disk_free_bytes_ = free_bytes(File::open(config_.data_directory, O_RDONLY | O_DIRECTORY)).value_or(UINT64_MAX);
+        const File directory = File::open(config_.data_directory, O_RDONLY | O_DIRECTORY);
+        disk_used_bytes_ = used_bytes_beside(directory);
+        disk_free_bytes_ = free_bytes(directory).value_or(UINT64_MAX);
         certificates_.look_at_files();
         trusted_time_->store_if_due();
         restart_if_address_changed();
@@ -425,7 +427,7 @@ void Node::housekeeping(Now now) {
     journal_->recheck_problems();
     const std::uint64_t sampled_bytes = disk_free_bytes_;
     const auto disk_free_bytes = sampled_bytes == UINT64_MAX ? std::nullopt : std::optional(sampled_bytes);
-    if (disk_free_bytes) broker_->on_free_space(*disk_free_bytes);
+    if (disk_free_bytes) broker_->on_free_space(*disk_free_bytes, disk_used_bytes_);
     report_key_mismatches();
     if (discovery_) {
         discovery_->poll(now, broker_->addresses());

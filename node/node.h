@@ -137,6 +137,7 @@ class Node {
     std::atomic<bool> wants_restart_{false};
     std::atomic<bool> has_peers_{false};
     std::atomic<std::uint64_t> disk_free_bytes_{UINT64_MAX};  // UINT64_MAX: unknown
+    std::atomic<std::uint64_t> disk_used_bytes_{0};
     bool is_stopping_ = false;
     bool is_removed_ = false;
     std::uint64_t next_trim_ms_ = 0;

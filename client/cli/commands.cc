@@ -11,6 +11,7 @@
 #include "client/cli/commands/wait_command.h"
 #include "client/cli/csv/csv_input.h"
 #include "schema/limits.h"
+#include "schema/topics/automatic_settings.h"
 
 namespace sedge::cli {
 namespace {
@@ -42,6 +43,17 @@ constexpr const char* kProduceNotes =
     "With --transactional-id, readers see all records or none. The transaction commits at the end of the input (exit code 0). A signal, a failed "
     "line or its time-out aborts it (5), and so does a newer producer with the same id (1). Exit code 4 leaves the outcome unknown.";
 
+CLI::Validator replica_count(TopicArguments& arguments) {
+    const auto check = [&arguments](std::string& text) {
+        arguments.names_auto = text == kAuto;
+        if (arguments.names_auto) text = std::to_string(kDefaultReplicas);
+        if (arguments.names_auto) return std::string();
+        const std::string problem = whole_number()(text);
+        return problem.empty() ? CLI::Range(1u, limits::kMaxReplicas)(text) : problem;
+    };
+    return {check, ""};
+}
+
 // Every other command takes -n for --nodes.
 CLI::Validator record_count() {
     const auto check = [](std::string& text) {
@@ -64,8 +76,8 @@ void add_topic_commands(CLI::App& app, Context& context) {
     create->add_option("-p,--partitions", arguments->partitions, "Number of partitions, 1 to " + std::to_string(limits::kMaxPartitionsPerTopic))
         ->transform(whole_number())->check(CLI::Range(1u, limits::kMaxPartitionsPerTopic))->capture_default_str();
     create->add_option("-r,--replicas", arguments->replicas, "Copies of each partition, each on another node, 1 to " + std::to_string(limits::kMaxReplicas) +
-                       " (default: the node's default_replicas, usually 1)")
-        ->transform(whole_number())->check(CLI::Range(1u, limits::kMaxReplicas));
+                       "; or auto, the default: one on each node, at most 3, also as the mesh grows")
+        ->transform(replica_count(*arguments))->type_name("N|auto");
     create->add_option("-c,--config", arguments->config,
                        "A setting; may be repeated: min_insync=2, retention=7d, retention_bytes=1GB, cleanup=delete, durability=fsync|os, "
                        "linger=2s, max_batch_bytes=1MB, partitions_fixed=true, stamp_writer=true. Kafka's names, such as retention.ms, work too")

@@ -25,6 +25,7 @@ struct TopicArguments {
     std::string name;
     std::uint32_t partitions = 1;
     std::uint32_t replicas = kDefaultReplicas;
+    bool names_auto = false;  // as the replicas, whatever the node's default_replicas says
     std::vector<std::string> config;  // "key=value"
     std::optional<std::uint32_t> partition;
     bool accept_loss = false;

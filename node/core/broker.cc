@@ -102,7 +102,9 @@ void Broker::on_room(Now now, JournalRoom room) {
     parts_->writes.open_first_segment(now);
 }
 
-void Broker::on_free_space(std::uint64_t bytes) { parts_->balancer.survey().on_free_space(bytes); }
+void Broker::on_free_space(std::uint64_t free_bytes, std::uint64_t used_bytes) {
+    parts_->balancer.survey().on_file_system({free_bytes, used_bytes});
+}
 
 void Broker::on_storage_problems(std::vector<HealthProblem> problems) {
     parts_->integrity.on_journal_problems(std::move(problems));

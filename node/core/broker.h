@@ -78,8 +78,8 @@ class Broker {
     // The bytes of records that wait for each peer's connection: replaces the list. Forwarded fetches wait while it is long.
     void on_peer_backlogs(std::map<NodeId, std::size_t> bytes);
     void on_room(Now now, JournalRoom room);
-    // Of the data directory's file system. Plans give this node no more replicas than fit.
-    void on_free_space(std::uint64_t bytes);
+    // Of the data directory's file system. Plans give this node no more replicas than fit, and expired records make way for new ones.
+    void on_free_space(std::uint64_t free_bytes, std::uint64_t used_bytes = 0);
     void on_tick(Now now);
     // Problems that the shell knows of (quarantined ranges, ...): replaces the list; shown in cluster_health.
     void on_storage_problems(std::vector<HealthProblem> problems);

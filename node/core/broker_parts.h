@@ -25,6 +25,7 @@
 #include "node/core/startup/checkpointer.h"
 #include "node/core/startup/journal_replay.h"
 #include "node/core/topics/dead_register_rules.h"
+#include "node/core/topics/defaults_keeper.h"
 #include "node/core/topics/move_reporter.h"
 #include "node/core/topics/name_collector.h"
 #include "node/core/topics/retention_enforcer.h"
@@ -72,7 +73,7 @@ struct Broker::Parts {
             {&integrity,     &reclaimer,     &compactor,        &retention, &shell_problems, &topics,
              &voters,        &fencing,       &incarnations,     &epochs,    &recovery,       &replicas.elections(),
              &member_health, &replicas,      &partition_health, &balancer,  &groups,         &links,
-             &mqtt_rules,    &plain_sockets, &stream,           &limits,    &sites});
+             &mqtt_rules,    &plain_sockets, &stream,           &limits,    &sites,          &defaults});
     }
     // The parts refer to each other.
     Parts(const Parts&) = delete;
@@ -155,6 +156,7 @@ struct Broker::Parts {
     MqttRules mqtt_rules{context, responder, writes, cluster, voters, voter_lookups};
     TopicManager topics{context,   responder, writes,     cluster,    directory,
                         describer, proposer,  mqtt_rules, authorizer, events};
+    DefaultsKeeper defaults{context, cluster, writes, directory};
     MoveReporter move_reporter{catalogue, replicas.counters(), effects.remarks};
     RetentionEnforcer retention{options, catalogue, writes, clock, appender};
     SpaceReclaimer reclaimer{context, writes, appender};
@@ -260,7 +262,7 @@ struct Broker::Parts {
         &fetch_many,   &retention,      &purges,        &compactor,    &compactions, &reclaimer,     &mqtt_rules,
         &key_indexes,  &key_conditions, &key_lookups,   &key_settler,  &link_cycles, &voter_lookups, &get_key,
         &tombstones,   &invitations,    &stray_keys,    &own_requests, &watches,     &plain_sockets, &produce,
-        &sites};
+        &sites,        &defaults};
 };
 
 }  // namespace sedge::node

@@ -13,8 +13,6 @@ namespace sedge {
 
 inline constexpr std::string_view kMqttSessionsTopic = "__mqtt_sessions";
 inline constexpr std::string_view kMqttRetainedTopic = "__mqtt_retained";
-// Of these and of the rules' topics, if the mesh has as many nodes.
-inline constexpr std::uint32_t kMqttReplicas = 3;
 // A node with an MQTT port advertises it. The value is a hash of the rules in its file.
 inline constexpr std::string_view kMqttLabel = "sedge.mqtt";
 

@@ -8,6 +8,7 @@
 
 #include "schema/limits.h"
 #include "schema/response.h"
+#include "schema/topics/automatic_settings.h"
 #include "schema/topics/linger.h"
 #include "schema/util/quantity.h"
 
@@ -47,6 +48,7 @@ inline constexpr auto kTopicSettings = [] {
         {"linked_both_ways", word, {}, {}, false, 3, "false"},
         {"grown_from", word, {}, {}, true, 3, "none"},
         {"linger", word, {}, {}, false, 4, "0s"},
+        {kAutomatic, word, {}, {}, false, 5, "none"},
     });
 }();
 

@@ -9,6 +9,7 @@
 #include "client/cli/backup/verification.h"
 #include "client/cli/plain_sockets/entry_text.h"
 #include "client/consume/commit_size.h"
+#include "schema/topics/automatic_settings.h"
 #include "schema/topics/topic_ancestors.h"
 #include "schema/util/printable.h"
 #include "schema/util/quantity.h"
@@ -97,6 +98,10 @@ Status RestoreRun::prepare(TopicPlan& topic) {
     const auto made = topic.stage == TopicPlan::Stage::missing
                           ? admin_.create_topic({copy.name, partitions, topic.replicas, topic.config})
                           : admin_.alter_topic(copy.name, topic.config);
+    // A node of release 0.4 does not know that key.
+    const auto is_automatic = [](const auto& setting) { return setting.first == kAutomatic; };
+    if (!made.ok() && made.status().code == ErrorCode::invalid_config && std::erase_if(topic.config, is_automatic) != 0)
+        return prepare(topic);
     if (!made.ok()) return made.status();
     topic.id = made->id;
     TopicConfig config = restoring_config(manifest_, topic.copy);

@@ -9,6 +9,7 @@
 #include "client/cli/clocks.h"
 #include "client/cli/parse.h"
 #include "schema/batch/crc32c.h"
+#include "schema/topics/automatic_settings.h"
 #include "schema/topics/topic_ancestors.h"
 #include "schema/topics/topic_settings.h"
 #include "schema/util/quantity.h"
@@ -235,9 +236,17 @@ Status RestorePlanner::find_stage(TopicPlan& topic, const TopicInfo& existing, b
     return {};
 }
 
+// A backup of release 0.4 or older does not say which settings were chosen, so those with the default value were not.
+static AutomaticSettings automatic_in(const TopicCopy& copy) {
+    return parse_automatic(setting_of(copy.config, kAutomatic))
+        .value_or(AutomaticSettings{setting_of(copy.config, "min_insync") == "1", copy.replicas == 1,
+                                    setting_of(copy.config, "retention") == "7d"});
+}
+
 Status RestorePlanner::choose_replicas(TopicPlan& topic, std::uint32_t nodes) {
     const TopicCopy& copy = manifest_.copies[topic.copy];
-    topic.replicas = arguments_.replicas.value_or(std::clamp(nodes, 1U, copy.replicas));
+    const std::uint32_t wanted = automatic_in(copy).replicas ? kAutomaticReplicas : copy.replicas;
+    topic.replicas = arguments_.replicas.value_or(std::clamp(nodes, 1U, wanted));
     if (topic.replicas > nodes) {
         return conflict(topic_text(copy) + " cannot have " + counted(topic.replicas, "replica") + ": the mesh has " +
                         counted(nodes, "node") + " to hold them");
@@ -252,11 +261,20 @@ Status RestorePlanner::choose_replicas(TopicPlan& topic, std::uint32_t nodes) {
 Status RestorePlanner::choose_config(TopicPlan& topic) {
     const TopicCopy& copy = manifest_.copies[topic.copy];
     std::map<std::string, std::string> config(copy.config.begin(), copy.config.end());
+    AutomaticSettings automatic = automatic_in(copy);
     if (parse_whole_number(setting_of(copy.config, "min_insync")) > topic.replicas &&
         !is_overridden(arguments_, "min_insync")) {
         config["min_insync"] = std::to_string(topic.replicas);
-        report_.note(topic_text(copy) + " gets min_insync=" + config["min_insync"] + ", the number of its replicas");
+        if (!automatic.min_insync)
+            report_.note(topic_text(copy) + " gets min_insync=" + config["min_insync"] +
+                         ", the number of its replicas");
     }
+    // A topic that gets fewer replicas than it had gains them again as the mesh grows.
+    automatic.replicas =
+        !arguments_.replicas && (automatic.replicas || topic.replicas < std::min(copy.replicas, kAutomaticReplicas));
+    automatic.min_insync = automatic.min_insync && !is_overridden(arguments_, "min_insync");
+    automatic.retention = automatic.retention && !is_overridden(arguments_, "retention");
+    config[std::string(kAutomatic)] = format_automatic(automatic);
     for (const std::string& setting : arguments_.config) {
         const std::size_t equals = setting.find('=');
         const std::string name(trimmed(setting.substr(0, equals)));

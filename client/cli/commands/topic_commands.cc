@@ -12,6 +12,7 @@
 #include "client/cli/scaling/commands.h"
 #include "client/cli/output/table.h"
 #include "client/cli/commands/totals.h"
+#include "schema/topics/automatic_settings.h"
 #include "schema/util/printable.h"
 
 namespace sedge::cli {
@@ -60,17 +61,6 @@ int show_topic(const Context& context, const TopicInfo& topic, const char* done,
     return print(line) ? kDone : kLeftUndone;
 }
 
-void hint_at_replicas(Admin& admin, const TopicInfo& topic) {
-    constexpr std::ptrdiff_t kNodesForFailover = 3;
-    if (replicas_of(topic) != 1) return;
-    const auto cluster = admin.cluster_info();
-    if (!cluster.ok()) return;
-    const auto nodes = std::count_if(cluster->nodes.begin(), cluster->nodes.end(), [](const NodeInfo& node) { return node.state != "left"; });
-    if (nodes < kNodesForFailover) return;
-    complain("hint: this mesh has " + std::to_string(nodes) + " nodes, but " + topic.name +
-             " keeps one copy of each record; a topic created with -r 3 (--replicas) survives the loss of a node");
-}
-
 int show_existing_topic(const Context& context, const TopicInfo& topic, const TopicArguments& arguments) {
     const std::size_t replicas = arguments.replicas == kDefaultReplicas ? replicas_of(topic) : arguments.replicas;
     if (topic.partitions.size() != arguments.partitions || replicas_of(topic) != replicas)
@@ -88,6 +78,7 @@ int report_topic_failure(const Context& context, Admin& admin, const std::string
 int topic_create(const Context& context, const TopicArguments& arguments) {
     auto config = parse_pairs(arguments.config, kConfigExample);
     if (!config) return kUsage;
+    if (arguments.names_auto) config->emplace_back(kAutomatic, "replicas");
     Admin admin(context.connect_options(), context.timeout_ms);
     const auto made = admin.create_topic({arguments.name, arguments.partitions, arguments.replicas, std::move(*config)});
     // Also when too few nodes are alive for its replicas: a start-up script must get past a topic that is there.
@@ -97,9 +88,7 @@ int topic_create(const Context& context, const TopicArguments& arguments) {
         if (existing.ok()) return show_existing_topic(context, *existing, arguments);
     }
     if (!made.ok()) return report_failure(context, "create topic " + arguments.name, made.status(), admin.last_node());
-    const int code = show_topic(context, *made, "created", arguments.if_not_exists ? std::optional(true) : std::nullopt);
-    hint_at_replicas(admin, *made);
-    return code;
+    return show_topic(context, *made, "created", arguments.if_not_exists ? std::optional(true) : std::nullopt);
 }
 
 int topic_alter(const Context& context, const TopicArguments& arguments) {

@@ -66,7 +66,7 @@ Result<std::string> MqttMessages::topic_for(const std::string& name, bool retain
     if (!reply.status.ok()) return reply.status;
     const auto& found = std::get<FindMqttTopicResponse>(reply.body);
     if (found.exists) return found.topic;
-    Status status = call(CreateTopicRequest{found.topic, 1, found.replicas, {{"max_batch_bytes", "4MB"}}}).status;
+    Status status = call(CreateTopicRequest{found.topic, 1, kDefaultReplicas, {{"max_batch_bytes", "4MB"}}}).status;
     if (status.ok() || status.code == ErrorCode::topic_exists) return found.topic;
     status.message =
         "the topic '" + found.topic + "' must be created first" +

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "node/core/log/topic/placement.h"
+#include "node/core/log/topic/topic_defaults.h"
 #include "node/core/planning/eligible_nodes.h"
-#include "node/core/topics/internal_topics.h"
 
 namespace sedge::node {
 
@@ -83,7 +83,7 @@ void EvacuationPlanner::Run::plan_partition(std::size_t partition) {
 
     replace_nodes(topic, partition);
     PlannedMove move = move_in(layout_, partition, topic.description, vacated->second.rate);
-    move.resizes_topic = is_internal_topic(move.topic);
+    move.resizes_topic = move.to.size() < layout_.original(partition).size();
     if (records == Records::abandoned) {
         if (std::ranges::any_of(move.to, [this](const std::string& node) { return vacancy_of(node); })) return;
         move.abandons = true;
@@ -178,9 +178,9 @@ void EvacuationPlanner::Run::replace_nodes(const Topic& topic, std::size_t parti
         const Vacancy* vacancy = vacancy_of(name);
         if (vacancy == nullptr) continue;
         Layout::Replicas replicas = layout_.partitions()[partition].replicas;
-        const bool may_shrink = is_internal_topic(topic.description.name) && vacancy->kind != Vacancy::Kind::rebuild &&
+        const bool may_shrink = has_automatic_replicas(topic.description) && vacancy->kind != Vacancy::Kind::rebuild &&
                                 replicas.size() > std::max<std::size_t>(remaining_nodes_, 1) &&
-                                replicas.size() > topic.description.config.min_insync;
+                                replicas.size() > topic.description.config.required_replicas();
         if (const auto next = successor(topic.description, partition, node)) {
             std::ranges::replace(replicas, node, *next);
         } else if (may_shrink) {
@@ -198,9 +198,8 @@ std::string EvacuationPlanner::Run::no_place_text(const Topic& topic, std::size_
     if (remaining_nodes_ == 0) return "no node that stores records would remain: add a node first";
     if (remaining_nodes_ < part.replicas.size()) {
         const std::string remaining = std::to_string(remaining_nodes_);
-        // An internal topic loses replicas by itself.
-        std::string settings = is_internal_topic(name) ? "" : " replicas=" + remaining;
-        if (remaining_nodes_ < topic.description.config.min_insync || settings.empty())
+        std::string settings = has_automatic_replicas(topic.description) ? "" : " replicas=" + remaining;
+        if (remaining_nodes_ < topic.description.config.required_replicas() || settings.empty())
             settings += " min_insync=" + remaining;
         return "topic '" + name + "' has " + std::to_string(part.replicas.size()) + " replicas, and only " + remaining +
                (remaining_nodes_ == 1 ? " node" : " nodes") +
@@ -223,28 +222,6 @@ const Vacancy* EvacuationPlanner::Run::vacancy_of(std::string_view node) const {
 
 Evacuation EvacuationPlanner::plan(const Vacancies& vacancies, const MeshSizes& sizes) const {
     return vacancies.empty() ? Evacuation{} : Run(*this, vacancies, sizes).finish();
-}
-
-std::optional<PlannedMove> EvacuationPlanner::plan_internal_growth() const {
-    const Topic* topic = catalogue_.find(kGroupsTopic);
-    if (topic == nullptr || is_moving(topic->description, PartitionIndex{0})) return std::nullopt;
-    const std::size_t replicas = target_of(topic->description, PartitionIndex{0}).size();
-    if (replicas == 0 || replicas >= kInternalReplicas || eligible_members(cluster_.membership()).size() <= replicas)
-        return std::nullopt;
-    Layout layout = layout_of(cluster_.membership(), catalogue_);
-    const auto found = std::ranges::find(layout.partitions(), topic->partitions.front()->id, &Layout::Part::id);
-    const auto partition = static_cast<std::size_t>(found - layout.partitions().begin());
-    if (!layout.is_movable(partition)) return std::nullopt;
-    Layout::Replicas nodes = found->replicas;
-    while (nodes.size() < kInternalReplicas) {
-        const auto next = layout.best_node(nodes, 0);
-        if (!next) break;
-        nodes.push_back(*next);
-    }
-    layout.assign(partition, std::move(nodes));
-    PlannedMove move = move_in(layout, partition, topic->description, 0);
-    move.resizes_topic = true;
-    return move;
 }
 
 }  // namespace sedge::node

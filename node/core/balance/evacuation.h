@@ -1,4 +1,4 @@
-// Plans the moves that take all replicas off some nodes, and those that give the internal topics their replicas.
+// Plans the moves that take all replicas off some nodes.
 #pragma once
 
 #include <cstdint>
@@ -12,9 +12,6 @@
 #include "node/core/replication/partition_directory.h"
 
 namespace sedge::node {
-
-// The replicas of an internal topic, if the mesh has as many nodes.
-inline constexpr std::size_t kInternalReplicas = 3;
 
 // Why a node is to hold nothing.
 struct Vacancy {
@@ -57,8 +54,6 @@ class EvacuationPlanner {
         : catalogue_(catalogue), cluster_(cluster), directory_(directory) {}
 
     Evacuation plan(const Vacancies& vacancies, const MeshSizes& sizes = {}) const;
-    // The move that gives the groups' topic more replicas, if one is due.
-    std::optional<PlannedMove> plan_internal_growth() const;
 
   private:
     class Run;

@@ -56,7 +56,7 @@ std::optional<LoadQuestion> decode_load_question(ByteView bytes) {
 
 void encode_load_report(const LoadReport& report, Buffer& out) {
     MsgpackWriter writer(out);
-    writer.array(kLoadReportFields);
+    writer.array(kLoadReportFields + (report.growth_bytes ? 1 : 0));
     write_uints(writer, {report.ticket, report.retirements, report.voters, report.capacity_bytes});
     writer.boolean(report.is_settled);
     writer.array(static_cast<std::uint32_t>(report.holders.size()));
@@ -71,6 +71,7 @@ void encode_load_report(const LoadReport& report, Buffer& out) {
         write(writer, partition);
         writer.uint(bytes);
     }
+    if (report.growth_bytes) writer.uint(*report.growth_bytes);
 }
 
 std::optional<LoadReport> decode_load_report(ByteView bytes) {
@@ -83,12 +84,15 @@ std::optional<LoadReport> decode_load_report(ByteView bytes) {
     const auto size = [&](auto& each) {
         return read(reader, each.first) && reader.read_uint(each.second) && each.second <= kMaxReportedBytes;
     };
-    const bool is_valid = reader.array() == kLoadReportFields && reader.read_uint(report.ticket) &&
+    const auto fields = reader.array();
+    if (fields == kLoadReportFields + 1) report.growth_bytes = 0;
+    const bool is_valid = (fields == kLoadReportFields || report.growth_bytes) && reader.read_uint(report.ticket) &&
                           reader.read_uint(report.retirements) && reader.read_uint(report.voters) &&
                           reader.read_uint(report.capacity_bytes) && read_load_flag(reader, report.is_settled) &&
                           read_load_list(reader, limits::kMaxNodes, 1, report.holders, holder) &&
                           read_load_list(reader, gossip_limits::kMaxMembers, 2, report.members, member) &&
-                          read_load_list(reader, LoadReport::kMaxSizes, 3, report.sizes, size) && reader.at_end();
+                          read_load_list(reader, LoadReport::kMaxSizes, 3, report.sizes, size) &&
+                          (!report.growth_bytes || reader.read_uint(*report.growth_bytes)) && reader.at_end();
     return is_valid ? std::optional(std::move(report)) : std::nullopt;
 }
 

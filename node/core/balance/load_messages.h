@@ -35,6 +35,7 @@ struct LoadReport {
     std::vector<std::pair<std::string, NodeId>> members{};       // the members that have a retiring name
     std::uint64_t capacity_bytes = UINT64_MAX;                   // see Layout::Node
     std::vector<std::pair<PartitionId, std::uint64_t>> sizes{};  // of the reporter's replicas, in bytes
+    std::optional<std::uint64_t> growth_bytes{};                 // see MeshSizes; feature level 5
     bool operator==(const LoadReport&) const = default;
 };
 

@@ -12,6 +12,7 @@ namespace {
 
 // A survey takes at most this share of a client's time-out, which leaves the rest for the register changes.
 constexpr std::uint64_t kSurveysPerRequest = 3;
+constexpr std::uint64_t kMaxGrowthPercent = 70;
 
 }  // namespace
 
@@ -96,6 +97,7 @@ void LoadSurvey::finish(Now now, Pending survey) {
     findings.reports[options_.node_id] = own_report(now, survey.question);
     for (const auto& [node, report] : findings.reports) {
         findings.sizes.capacity_bytes[cluster_.name_of(node)] = report.capacity_bytes;
+        if (report.growth_bytes) findings.sizes.growth_bytes[cluster_.name_of(node)] = *report.growth_bytes;
         for (const auto& [partition, bytes] : report.sizes) {
             std::uint64_t& largest = findings.sizes.partition_bytes[partition];
             largest = std::max(largest, bytes);
@@ -148,7 +150,13 @@ void LoadSurvey::add_sizes(LoadReport& report) const {
         std::ranges::stable_sort(report.sizes, std::greater(), [](const auto& each) { return each.second; });
         report.sizes.resize(LoadReport::kMaxSizes);
     }
-    if (free_bytes_) report.capacity_bytes = held_bytes + record_bytes_in(*free_bytes_, options_.segment_bytes);
+    if (cluster_.feature_level() >= kFeatureLevel5) {
+        const std::int64_t left = std::min(budget_left(kMaxGrowthPercent, options_, catalogue_),
+                                           file_system_left(kMaxGrowthPercent, file_system_));
+        report.growth_bytes = static_cast<std::uint64_t>(std::max<std::int64_t>(left, 0));
+    }
+    if (file_system_)
+        report.capacity_bytes = held_bytes + record_bytes_in(file_system_->free_bytes, options_.segment_bytes);
     if (options_.max_disk_bytes == 0) return;
     report.capacity_bytes =
         std::min(report.capacity_bytes, capacity_of_budget(options_.max_disk_bytes, options_.segment_bytes));

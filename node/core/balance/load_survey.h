@@ -14,6 +14,7 @@
 #include "node/core/balance/move_starter.h"
 #include "node/core/balance/retirement_keeper.h"
 #include "node/core/base/tickets.h"
+#include "node/core/log/retention/disk_use.h"
 #include "node/core/planning/mesh_layout.h"
 #include "node/core/topics/topic_proposer.h"
 
@@ -40,7 +41,7 @@ class LoadSurvey {
     // False if the message does not decode.
     bool on_question(Now now, const PeerEnvelope& envelope);
     bool on_report(const PeerEnvelope& envelope);
-    void on_free_space(std::uint64_t bytes) { free_bytes_ = bytes; }
+    void on_file_system(FileSystemSpace space) { file_system_ = space; }
     void on_tick(Now now);
     std::uint64_t next_tick_ms() const;
 
@@ -70,7 +71,7 @@ class LoadSurvey {
     const MoveStarter& starter_;
 
     std::map<std::uint64_t, Pending> pending_;  // by ticket
-    std::optional<std::uint64_t> free_bytes_;   // of the file system
+    std::optional<FileSystemSpace> file_system_;
 };
 
 }  // namespace sedge::node

@@ -57,7 +57,10 @@ void Reconciler::look_for_work(Now now) {
     const NodeNames holders = is_watching ? holders_of(catalogue_) : NodeNames{};
     watch_absences(now, holders);
     Evacuation plan = planner_.plan(vacancies(now, holders));
-    const bool has_moves = !plan.moves.empty() || !plan.recoveries.empty() || planner_.plan_internal_growth();
+    const CopyGrowth::State growth = now.monotonic_ms < next_growth_ms_ ? CopyGrowth::State{} : growth_.state();
+    if (!growth.topics.empty())
+        next_ms_ = now.monotonic_ms + kActiveIntervalMs + catalogue_.partitions() / kPartitionsPerMs;
+    const bool has_moves = !plan.moves.empty() || !plan.recoveries.empty() || !growth.due.empty();
     const bool may_advance = advanced(holders, nullptr) != retirements_.value();
     // With moves, the pass finds the obstacles, because it knows the sizes.
     if (!has_moves) obstacles_ = plan.hindrances();
@@ -126,7 +129,9 @@ void Reconciler::move_replicas(Now now, const Findings& findings) {
     const Vacancies vacated = vacancies(now, holders);
     Evacuation plan = planner_.plan(vacated, findings.sizes);
     obstacles_ = plan.hindrances();
-    if (auto growth = planner_.plan_internal_growth()) plan.moves.push_back(std::move(*growth));
+    if (auto move = plan.moves.empty() ? growth_.plan(findings.sizes) : std::nullopt)
+        plan.moves.push_back(std::move(*move));
+    if (growth_.lacks_space()) next_growth_ms_ = now.monotonic_ms + kNoSpaceIntervalMs;
     if (plan.moves.empty() && plan.recoveries.empty()) return advance_retirements(now, findings);
     retirements_.compare_and_set(now, retirements_.value(), retirements_.value(), is_pass_over_,
                                  [this, plan = std::move(plan), vacated](Now later, bool is_current) {
@@ -222,6 +227,7 @@ void Reconciler::advance_retirements(Now now, const Findings& findings) {
 // --- Health ---
 
 void Reconciler::add_problems(std::vector<HealthProblem>& all) const {
+    growth_.add_problems(all);
     for (const auto& [node, obstacle] : obstacles_) {
         if (retirements_.value().find(node) == nullptr) continue;  // node_dead covers a rebuild that finds no place
         all.push_back(

@@ -1,5 +1,5 @@
 // Does what no client waits for: takes retirements to their end, rebuilds the replicas of long-dead nodes, and gives
-// the internal topics their replicas (docs/design/placement.md).
+// the topics their automatic replicas (docs/design/placement.md).
 //
 // There is no coordinator. Every node looks for work, and acts once the work has waited for a time that grows with the
 // node's rank by id, so normally only the lowest acts. Safety does not depend on that: each step is a compare-and-set.
@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "node/core/balance/copy_growth.h"
 #include "node/core/balance/evacuation.h"
 #include "node/core/balance/load_survey.h"
 #include "node/core/replication/election/unclean_recovery.h"
@@ -24,6 +25,8 @@ class Reconciler {
     static constexpr std::uint64_t kActiveIntervalMs = 250, kIdleIntervalMs = 1'000;
     // After a look that met an obstacle.
     static constexpr std::uint64_t kStuckIntervalMs = 2'000;
+    // Between two plans for further copies while no node has the space.
+    static constexpr std::uint64_t kNoSpaceIntervalMs = 10'000;
     // For each living node with a lower id.
     static constexpr std::uint64_t kRankDelayMs = 2'000;
 
@@ -64,9 +67,11 @@ class Reconciler {
     MoveStarter& starter_;
     LoadSurvey& survey_;
     std::vector<Remark>& remarks_;
+    CopyGrowth growth_{catalogue_, cluster_};
 
-    std::uint64_t next_ms_ = 0;           // of the next look; during a pass, its deadline
-    std::uint64_t after_pass_ms_ = 0;     // of the look that follows the pass
+    std::uint64_t next_ms_ = 0;        // of the next look; during a pass, its deadline
+    std::uint64_t after_pass_ms_ = 0;  // of the look that follows the pass
+    std::uint64_t next_growth_ms_ = 0;
     std::shared_ptr<bool> is_pass_over_;  // null between passes
     std::optional<std::uint64_t> work_since_ms_;
     std::map<std::string, std::uint64_t, std::less<>> absent_since_ms_;  // of the nodes that hold replicas

@@ -24,7 +24,9 @@ inline constexpr std::uint32_t kFeatureLevel2 = 2;
 inline constexpr std::uint32_t kFeatureLevel3 = 3;
 // Leaders enforce the fences of writes (log/write_fence.h), and the MQTT engines share one layout.
 inline constexpr std::uint32_t kFeatureLevel4 = 4;
-inline constexpr std::uint32_t kNewestFeatureLevel = kFeatureLevel4;
+// Topics have automatic settings, retention waits for readers, and the mesh stores its losses.
+inline constexpr std::uint32_t kFeatureLevel5 = 5;
+inline constexpr std::uint32_t kNewestFeatureLevel = kFeatureLevel5;
 
 // The register that holds the agreed level, as a number of log_entries.h.
 inline constexpr std::string_view kFeatureLevelKey = "feature_level";

@@ -92,6 +92,8 @@ inline constexpr std::array kRows{
     HealthRow{"offsets_reused", Severity::notice, Witness::node, Names::any_topic, false, kFeatureLevel4},
     HealthRow{"records_lost", Severity::notice, Witness::several, Names::subject_topic},
     HealthRow{"restore_unfinished", Severity::problem, Witness::node, Names::subject_topic},
+    HealthRow{"gaining_copies", Severity::notice, Witness::mesh, Names::any_topic, false, kFeatureLevel5},
+    HealthRow{"no_space_for_copies", Severity::problem, Witness::mesh, Names::any_topic},
     HealthRow{"groups_on_one_node", Severity::notice, Witness::mesh, Names::any_topic},
     // Storage
     HealthRow{"compaction_lacks_space", Severity::problem, Witness::node, Names::subject_topic},

@@ -62,7 +62,7 @@ struct BrokerOptions {
         10'000;  // a leader that is not the preferred one gives way to it after this time in sync
     std::uint64_t replace_voter_ms =
         30'000;  // a voter that is dead for so long gives its vote to another node, if there is one
-    std::uint32_t default_replicas = 1;               // of a topic whose creator names no number
+    std::optional<std::uint32_t> default_replicas{};  // of a topic whose creator names no number; absent: automatic
     std::vector<MqttRule> mqtt_file_rules;            // of the configuration file, on a node with an MQTT port
     std::uint64_t move_bytes_per_second = 32u << 20;  // that this node sends for moves, unless a move names a rate
     std::uint64_t rebuild_after_ms =

@@ -18,6 +18,8 @@ using NodeNames = std::set<std::string, std::less<>>;
 struct MeshSizes {
     std::map<PartitionId, std::uint64_t> partition_bytes;              // absent: as large as this node's replica
     std::map<std::string, std::uint64_t, std::less<>> capacity_bytes;  // by node; absent: unlimited
+    // By node: what it may take of the replicas that the mesh adds by itself. Absent: nothing.
+    std::map<std::string, std::uint64_t, std::less<>> growth_bytes{};
 };
 
 // The nodes are sorted by name, followed by those that hold replicas and are no members. The nodes in

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "node/core/log/topic/placement.h"
+#include "node/core/log/topic/topic_defaults.h"
 #include "schema/limits.h"
 
 namespace sedge::node {
@@ -37,6 +38,7 @@ std::vector<PlannedMove> moves_to(const Layout& layout, const Catalogue& catalog
 void apply_move(const PlannedMove& move, TopicDescription& topic) {
     const PartitionIndex index = move.partition.partition;
     if (!has_partition_of(move, topic) || placement_version(topic, index) != move.version) return;
+    if (move.resizes_topic && !has_automatic_replicas(topic)) return;  // an operator has chosen a number meanwhile
     if (move.abandons) {
         abandon_partition(topic, index, move.to);
     } else if (!begin_move(topic, index, move.to, move.rate)) {

@@ -8,6 +8,7 @@
 #include "node/core/base/errors.h"
 #include "node/core/base/feature_level.h"
 #include "node/core/base/health_text.h"
+#include "node/core/log/topic/topic_defaults.h"
 #include "node/core/planning/eligible_nodes.h"
 
 namespace sedge::node {
@@ -38,13 +39,15 @@ std::vector<PartitionIndex> cancellable_moves(const TopicDescription& topic, std
 Status try_move(TopicDescription& topic, PartitionIndex partition, const std::vector<std::string>& to,
                 std::uint64_t rate) {
     if (partition.value >= topic.partitions) return no_partition(topic.name, topic.partitions);
-    if (to.size() < topic.config.min_insync) {
+    if (to.size() < topic.config.required_replicas()) {
         return {ErrorCode::invalid_config,
                 "topic '" + topic.name + "' has min_insync=" + std::to_string(topic.config.min_insync) +
                     ", so a partition needs at least that many replicas: name more nodes, or lower min_insync first"};
     }
     if (topic.nodes.empty())
         return {ErrorCode::invalid_config, "topic '" + topic.name + "' is older than its mesh and cannot move"};
+    // The mesh would otherwise add the replicas again that the operator has just taken away.
+    if (topic.config.automatic && to.size() < replica_count(topic, partition)) topic.config.automatic->replicas = false;
     if (begin_move(topic, partition, to, rate)) return check_placement_size(topic);
     return {ErrorCode::invalid_config, "the partition would be on more than " + std::to_string(kMaxHolders) +
                                            " nodes: cancel its move, and wait until that has ended"};
@@ -53,7 +56,7 @@ Status try_move(TopicDescription& topic, PartitionIndex partition, const std::ve
 // min_insync may have risen together with the number of replicas.
 Status check_cancel(const TopicDescription& topic, std::optional<PartitionIndex> only) {
     for (const PartitionIndex index : cancellable_moves(topic, only)) {
-        if (source_of(topic, index).size() >= topic.config.min_insync) continue;
+        if (source_of(topic, index).size() >= topic.config.required_replicas()) continue;
         return {ErrorCode::invalid_config, "topic '" + topic.name +
                                                "' has min_insync=" + std::to_string(topic.config.min_insync) +
                                                ", and partition " + std::to_string(index.value) +

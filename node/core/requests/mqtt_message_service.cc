@@ -72,7 +72,7 @@ Result<FindMqttTopicResponse> MqttMessageService::find_topic(const ConnectionId&
                       "a node of the mesh is too old to retain this message; upgrade all nodes first"};
     }
     const auto living = static_cast<std::uint32_t>(cluster_.living_peers().size() + 1);
-    return FindMqttTopicResponse{topic, catalogue_.find(topic) != nullptr, std::min(kMqttReplicas, living)};
+    return FindMqttTopicResponse{topic, catalogue_.find(topic) != nullptr, std::min(kAutomaticReplicas, living)};
 }
 
 // --- read_mqtt_retained ---

@@ -61,6 +61,18 @@ void take_back_switch(PartitionRegister& value, const TopicDescription& topic, P
     value.placement = std::min(value.placement, move == nullptr ? version : std::max(version - 1, move->abandoned_at));
 }
 
+// True if it has lowered an automatic min_insync.
+bool lower_min_insync(TopicDescription& topic, const Survivors& survivors) {
+    if (topic.config.min_insync == topic.config.required_replicas()) return false;
+    for (PartitionIndex index; index.value < topic.partitions; ++index.value) {
+        const auto holds = [&](const auto& each) { return keeps(topic, index, each.second); };
+        if (std::ranges::count_if(survivors.names, holds) >= kAutomaticReplicas) continue;
+        topic.config.min_insync = 1;
+        return true;
+    }
+    return false;
+}
+
 }  // namespace
 
 ForcedRegisters forced_registers(std::map<RegisterKey, RegisterValue> newest, const Survivors& survivors,
@@ -89,8 +101,9 @@ ForcedRegisters forced_registers(std::map<RegisterKey, RegisterValue> newest, co
         const auto node = node_of_life(key);
         if (partition_of_register(key) || (node && !survivors.names.contains(*node))) continue;
         forced.values.emplace(key, value);
-        const auto agreed = is_topic_key(key) ? decode_topic_register(value) : std::nullopt;
+        auto agreed = is_topic_key(key) ? decode_topic_register(value) : std::nullopt;
         if (!agreed || agreed->deleted) continue;
+        if (lower_min_insync(agreed->topic, survivors)) forced.values[key] = encode_topic_register(*agreed);
         for (PartitionIndex index; index.value < agreed->topic.partitions; ++index.value) {
             if (has_register(agreed->topic, index)) add_partition_register(agreed->topic, {agreed->topic.id, index});
         }

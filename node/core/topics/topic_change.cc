@@ -4,6 +4,7 @@
 #include <set>
 
 #include "node/core/log/topic/placement.h"
+#include "node/core/log/topic/topic_defaults.h"
 #include "schema/util/quantity.h"
 
 namespace sedge::node {
@@ -14,7 +15,8 @@ Status parse_count(std::string_view key, std::string_view value, std::uint32_t m
     const std::uint64_t number = parse_whole_number(value).value_or(0);
     if (number < 1 || number > most) {
         return {ErrorCode::invalid_config,
-                std::string(key) + "=" + std::string(excerpt(value)) + ": wanted 1 to " + std::to_string(most),
+                std::string(key) + "=" + std::string(excerpt(value)) + ": wanted 1 to " + std::to_string(most) +
+                    (key == "replicas" ? ", or auto" : ""),
                 key == "replicas" ? ErrorReason::replica_count : ErrorReason::partition_count};
     }
     count = static_cast<std::uint32_t>(number);
@@ -65,14 +67,20 @@ Status grow_partitions(std::uint32_t partitions, MeshSnapshot& mesh, TopicDescri
                                        : std::string(kNeverGrown);
     }
     const bool follows_ring = ring_fits_mesh(topic, mesh);
+    // While a node is down, the new partitions of such a topic begin with fewer replicas.
+    const std::size_t replicas =
+        has_automatic_replicas(topic)
+            ? std::max<std::size_t>(std::min<std::size_t>(topic.replicas, mesh.eligible.size()),
+                                    topic.config.required_replicas())
+            : topic.replicas;
     while (topic.partitions < partitions) {
         const auto nodes =
-            follows_ring ? replicas_of(topic, PartitionIndex{topic.partitions}) : mesh.chooser.place(topic.replicas);
+            follows_ring ? replicas_of(topic, PartitionIndex{topic.partitions}) : mesh.chooser.place(replicas);
         if (!nodes) {
-            return {ErrorCode::invalid_config,
-                    setting + "each partition needs replicas=" + std::to_string(topic.replicas) + ", but " +
-                        eligible_text(mesh),
-                    ErrorReason::partition_count};
+            return {
+                ErrorCode::invalid_config,
+                setting + "each partition needs replicas=" + std::to_string(replicas) + ", but " + eligible_text(mesh),
+                ErrorReason::partition_count};
         }
         add_partition(topic, *nodes);
     }
@@ -80,7 +88,7 @@ Status grow_partitions(std::uint32_t partitions, MeshSnapshot& mesh, TopicDescri
 }
 
 Status reshape(const TopicChange& change, MeshSnapshot& mesh, TopicDescription& topic) {
-    if (change.replicas && *change.replicas < topic.config.min_insync) {
+    if (change.replicas && *change.replicas < topic.config.required_replicas()) {
         return {ErrorCode::invalid_config,
                 "replicas=" + std::to_string(*change.replicas) + ": the topic has min_insync=" +
                     std::to_string(topic.config.min_insync) + ", so it needs at least that many; lower min_insync too",
@@ -99,13 +107,6 @@ Status check_grown_from(const TopicChange& change, const TopicDescription& topic
                                            std::to_string(topic.partitions) + " partition(s), and had fewer before"};
 }
 
-std::size_t fewest_replicas(const TopicDescription& topic) {
-    std::size_t fewest = topic.replicas;
-    for (const auto& [index, exception] : topic.placement.exceptions)
-        fewest = std::min(fewest, target_of(topic, PartitionIndex{index}).size());
-    return fewest;
-}
-
 }  // namespace
 
 Result<TopicChange> parse_topic_change(const AlterTopicRequest& request) {
@@ -114,6 +115,8 @@ Result<TopicChange> parse_topic_change(const AlterTopicRequest& request) {
         Status status;
         if (key == "partitions") {
             status = parse_count(key, value, limits::kMaxPartitionsPerTopic, change.partitions);
+        } else if (key == "replicas" && value == kAuto) {
+            change.frees_replicas = true;
         } else if (key == "replicas") {
             status = parse_count(key, value, limits::kMaxReplicas, change.replicas);
         } else {
@@ -125,10 +128,12 @@ Result<TopicChange> parse_topic_change(const AlterTopicRequest& request) {
 }
 
 Status apply_topic_change(const TopicChange& change, std::optional<MeshSnapshot> mesh, TopicDescription& topic) {
-    const std::uint32_t min_insync_before = topic.config.min_insync;
+    const std::uint32_t required_before = topic.config.required_replicas();
     const bool was_fixed = topic.config.partitions_fixed;
-    for (const auto& [key, value] : change.settings)
-        if (Status status = set_config(topic.config, key, value); !status.ok()) return status;
+    if (Status status = apply_settings(change.settings, change.default_retention_ms, topic.config); !status.ok())
+        return status;
+    if (topic.config.automatic && (change.replicas || change.frees_replicas))
+        topic.config.automatic->replicas = change.frees_replicas;
     if (was_fixed && topic.config.partitions_fixed && change.partitions > topic.partitions) {
         return {
             ErrorCode::invalid_config,
@@ -138,12 +143,13 @@ Status apply_topic_change(const TopicChange& change, std::optional<MeshSnapshot>
     if (mesh)
         if (Status status = reshape(change, *mesh, topic); !status.ok()) return status;
     if (Status status = check_grown_from(change, topic); !status.ok()) return status;
-    return topic.config.min_insync > min_insync_before ? check_min_insync(topic.config, fewest_replicas(topic))
-                                                       : Status{};
+    limit_min_insync(topic);
+    return topic.config.required_replicas() > required_before ? check_min_insync(topic.config, fewest_replicas(topic))
+                                                              : Status{};
 }
 
 Status check_min_insync(const TopicConfig& config, std::size_t replicas) {
-    if (config.min_insync <= replicas) return {};
+    if (config.required_replicas() <= replicas) return {};
     return {ErrorCode::invalid_config, "min_insync=" + std::to_string(config.min_insync) + ": the topic has " +
                                            std::to_string(replicas) + (replicas == 1 ? " replica" : " replicas") +
                                            ", so " + std::to_string(replicas) + " is the most"};

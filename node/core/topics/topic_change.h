@@ -18,6 +18,9 @@ struct TopicChange {
     std::optional<std::uint32_t> replicas{};
     std::vector<std::pair<std::string, std::string>> settings{};
 
+    bool frees_replicas = false;  // replicas=auto
+    std::uint64_t default_retention_ms = 0;
+
     bool reshapes() const { return partitions || replicas; }
 };
 

@@ -11,6 +11,7 @@
 #include "node/core/log/checkpoint_budget.h"
 #include "node/core/log/topic/placement.h"
 #include "node/core/log/topic/topic_config_names.h"
+#include "node/core/log/topic/topic_defaults.h"
 #include "node/core/planning/eligible_nodes.h"
 #include "node/core/topics/internal_topics.h"
 #include "schema/mqtt/mqtt_rule.h"
@@ -25,7 +26,6 @@ namespace {
 constexpr std::size_t kMaxDescriptionBytes =
     limits::kMaxTopicNameBytes + 512 + limits::kMaxNodes * (limits::kMaxNodeNameBytes + 2);
 
-constexpr std::uint32_t kInternalTopicReplicas = 3;  // if the mesh has that many nodes
 constexpr std::uint64_t kGroupsTopicRetryMs = 1'000;
 
 using mesh_limits::kCheckpointShare;
@@ -64,15 +64,21 @@ Status check_shape(const CreateTopicRequest& request, std::size_t data_nodes) {
     return {};
 }
 
-Status apply_config(const CreateTopicRequest& request, TopicConfig& config) {
+Status apply_config(const CreateTopicRequest& request, std::uint64_t default_retention_ms, TopicDescription& topic) {
     for (const auto& [key, value] : request.config) {
         if (key == "partitions" || key == "replicas") {
             return {ErrorCode::invalid_config, "'" + std::string(key) + "' is not a setting of a new topic; give it " +
                                                    "on its own (sedge topic create --" + std::string(key) + " N)"};
         }
-        if (Status status = set_config(config, key, value); !status.ok()) return status;
     }
-    return check_min_insync(config, request.replicas);
+    TopicConfig& config = topic.config;
+    config.retention_ms = default_retention_ms;
+    const std::vector<std::pair<std::string, std::string>> settings(request.config.begin(), request.config.end());
+    if (Status status = apply_settings(settings, default_retention_ms, config); !status.ok()) return status;
+    // The response waits until the replicas are in sync.
+    if (config.is_automatic(&AutomaticSettings::min_insync))
+        config.min_insync = topic.replicas >= kAutomaticReplicas ? kAutomaticMinInsync : 1;
+    return check_min_insync(config, topic.replicas);
 }
 
 // An MQTT record and its retained copy share their packets and their sync if one node leads both.
@@ -126,7 +132,11 @@ TopicManager::TopicManager(const CoreContext& context, Responder& responder, Wri
 
 void TopicManager::on_create(Now now, const ConnectionId& from, std::uint64_t correlation_id,
                              CreateTopicRequest request) {
-    if (request.replicas == kDefaultReplicas) request.replicas = default_replicas(request.topic);
+    const bool is_nodes_own = request.topic.starts_with("__");
+    const bool is_automatic = request.replicas == kDefaultReplicas
+                                  ? is_nodes_own || follows_mesh(request.topic)
+                                  : is_nodes_own && request.replicas <= kAutomaticReplicas;
+    if (request.replicas == kDefaultReplicas) request.replicas = default_replicas(is_automatic);
     const bool is_internal = is_internal_topic(request.topic);
     if (is_internal && !from.is_internal()) return responder_.reject(from, correlation_id, internal_topic_error());
     if (catalogue_.find(request.topic) != nullptr)
@@ -136,12 +146,13 @@ void TopicManager::on_create(Now now, const ConnectionId& from, std::uint64_t co
     topic.name = request.topic;
     topic.partitions = request.partitions;
     topic.replicas = request.replicas;
-    topic.config.retention_ms = options_.default_retention_ms;
+    if (cluster_.feature_level() >= kFeatureLevel5) topic.config.automatic = {true, is_automatic, true};
     topic.nodes = choose_ring(staying_members(cluster_.membership()), request.replicas, loads_of(catalogue_));
 
     Status status =
         check_limits(from, request, std::set<std::string_view>(topic.nodes.begin(), topic.nodes.end()).size());
-    if (status.ok()) status = apply_config(request, topic.config);
+    if (status.ok()) status = apply_config(request, options_.default_retention_ms, topic);
+    if (status.ok() && !is_nodes_own) status = check_choices_are_kept();
     // A link passes it on, and must not stall at a mesh that is being upgraded.
     if (cluster_.feature_level() < kFeatureLevel3) topic.config.grown_from = kNeverGrown;
     if (status.ok() && !is_internal)
@@ -159,14 +170,13 @@ void TopicManager::on_create(Now now, const ConnectionId& from, std::uint64_t co
 void TopicManager::create_groups_topic(Now now) {
     if (now.monotonic_ms < next_groups_creation_ms_) return;
     next_groups_creation_ms_ = now.monotonic_ms + kGroupsTopicRetryMs;
-    const std::uint32_t replicas = possible_internal_replicas(cluster_, catalogue_);
-    on_create(now, ConnectionId::internal(), 0, {kGroupsTopic, 1, replicas, {{"retention", "-1"}}});
+    on_create(now, ConnectionId::internal(), 0, {kGroupsTopic, 1, kDefaultReplicas, {{"retention", "-1"}}});
 }
 
 std::uint32_t possible_internal_replicas(const Cluster& cluster, const Catalogue& catalogue) {
-    const auto ring = choose_ring(staying_members(cluster.membership()), kInternalTopicReplicas, loads_of(catalogue));
+    const auto ring = choose_ring(staying_members(cluster.membership()), kAutomaticReplicas, loads_of(catalogue));
     const std::set<std::string_view> nodes(ring.begin(), ring.end());
-    return std::clamp<std::uint32_t>(static_cast<std::uint32_t>(nodes.size()), 1, kInternalTopicReplicas);
+    return std::clamp<std::uint32_t>(static_cast<std::uint32_t>(nodes.size()), 1, kAutomaticReplicas);
 }
 
 void TopicManager::propose_creation(Now now, const ConnectionId& from, std::uint64_t correlation_id,
@@ -258,15 +268,30 @@ LimitUse TopicManager::partition_use() const {
     return by_number.ratio() > by_bytes.ratio() ? by_number : by_bytes;
 }
 
-// A mesh that has fewer nodes gets by with fewer replicas. Nodes that are only down count, so that an outage cannot
-// leave a topic with fewer copies than the operator expects. So do those that have yet to join after a bootstrap.
-std::uint32_t TopicManager::default_replicas(std::string_view topic) const {
+bool TopicManager::follows_mesh(std::string_view topic) const {
+    return !options_.default_replicas ||
+           (*options_.default_replicas < kAutomaticReplicas && mqtt_rules_.stores_in(topic));
+}
+
+// A mesh that has fewer nodes gets by with fewer replicas. For a number that stays, the nodes that are only down count,
+// so that an outage cannot leave a topic with fewer copies than the operator expects. So do those that have yet to join
+// after a bootstrap.
+std::uint32_t TopicManager::default_replicas(bool is_automatic) const {
+    if (is_automatic) {
+        const auto eligible = static_cast<std::uint32_t>(eligible_members(cluster_.membership()).size());
+        return std::clamp<std::uint32_t>(eligible, 1, kAutomaticReplicas);
+    }
     std::set<std::string> nodes;
     for (const Member& each : staying_members(cluster_.membership()))
         if (stores_records(each)) nodes.insert(each.facts.name);
-    const std::uint32_t wanted = std::max(options_.default_replicas, mqtt_rules_.stores_in(topic) ? kMqttReplicas : 1);
     const std::size_t count = nodes.size() + missing_nodes(cluster_.membership(), options_.expected_nodes);
-    return std::clamp<std::uint32_t>(static_cast<std::uint32_t>(count), 1, wanted);
+    return std::clamp<std::uint32_t>(static_cast<std::uint32_t>(count), 1, options_.default_replicas.value_or(1));
+}
+
+// Below feature level 5 a description cannot say which settings were chosen, so a mesh that is about to reach it waits.
+Status TopicManager::check_choices_are_kept() const {
+    const Status status = cluster_.check_level(kFeatureLevel5, {});
+    return status.code == ErrorCode::busy ? status : Status{};
 }
 
 Status TopicManager::check_register_capacity(const ConnectionId& from) {
@@ -363,16 +388,20 @@ void TopicManager::on_alter(Now now, const ConnectionId& from, std::uint64_t cor
     }
     const bool is_mqtts = request.topic == kMqttSessionsTopic || request.topic == kMqttRetainedTopic;
     if (topic == nullptr && is_mqtts && sets_only_min_insync(request)) {
-        CreateTopicRequest create{request.topic, 1, possible_internal_replicas(cluster_, catalogue_), request.config};
+        CreateTopicRequest create{request.topic, 1, kDefaultReplicas, request.config};
         create.config.insert(create.config.end(), kMqttTopicSettings.begin(), kMqttTopicSettings.end());
         return on_create(now, from, correlation_id, std::move(create));
     }
     if (topic == nullptr) return responder_.reject(from, correlation_id, no_topic(request.topic));
-    const auto change = parse_topic_change(request);
+    auto change = parse_topic_change(request);
     if (!change.ok()) return responder_.reject(from, correlation_id, change.status());
+    change->default_retention_ms = options_.default_retention_ms;
+    if (change->frees_replicas && topic->description.replicas > kAutomaticReplicas)
+        change->replicas = kAutomaticReplicas;
     const auto mesh = change->reshapes() ? std::optional(snapshot_for(*topic)) : std::nullopt;
     TopicDescription trial = topic->description;
-    Status status = apply_topic_change(*change, mesh, trial);
+    Status status = apply_change(*change, mesh, trial);
+    if (status.ok() && !trial.config.automatic) status = check_choices_are_kept();
     if (status.ok()) status = check_capacity_for(from, now, topic->description, trial);
     if (!status.ok()) return responder_.reject(from, correlation_id, std::move(status));
 
@@ -382,7 +411,7 @@ void TopicManager::on_alter(Now now, const ConnectionId& from, std::uint64_t cor
         *outcome = {};
         if (!current || current->deleted) return std::nullopt;
         TopicRegister altered = *current;
-        *outcome = apply_topic_change(change, mesh, altered.topic);
+        *outcome = apply_change(change, mesh, altered.topic);
         if (outcome->ok()) *outcome = check_feature_level(current->topic, altered.topic);
         return outcome->ok() && altered != *current ? std::optional(std::move(altered)) : std::nullopt;
     };
@@ -403,6 +432,12 @@ void TopicManager::on_alter(Now now, const ConnectionId& from, std::uint64_t cor
     };
     proposer_.propose(now, from, correlation_id,
                       {request.topic, std::move(edit), std::move(then), trial.partitions - before});
+}
+
+Status TopicManager::apply_change(const TopicChange& change, const std::optional<MeshSnapshot>& mesh,
+                                  TopicDescription& topic) const {
+    if (cluster_.feature_level() >= kFeatureLevel5) topic.config.automatic = automatic_of(topic, options_);
+    return apply_topic_change(change, mesh, topic);
 }
 
 MeshSnapshot TopicManager::snapshot_for(const Topic& topic) const {
@@ -494,13 +529,14 @@ void TopicManager::on_delete(Now now, const ConnectionId& from, std::uint64_t co
 void TopicManager::add_problems(Now /*now*/, std::vector<HealthProblem>& all) const {
     for (const std::string& name : mqtt_rules_.topics()) {
         const Topic* topic = catalogue_.find(name);
-        if (topic == nullptr || topic->description.replicas > 1) continue;
+        if (topic == nullptr || topic->description.replicas > 1 || has_automatic_replicas(topic->description)) continue;
         const std::uint32_t possible = possible_internal_replicas(cluster_, catalogue_);
         if (possible == 1) break;
         all.push_back({HealthKind("mqtt_on_one_node"), name,
                        "only one node keeps these MQTT messages, and their publishers wait while it is down; for more "
                        "copies: sedge topic alter " +
-                           name + " replicas=" + std::to_string(possible)});
+                           name +
+                           " replicas=" + (topic->description.config.automatic ? "auto" : std::to_string(possible))});
     }
     if (!cluster_.registers().is_full(max_register_bytes() / 4 * 3)) return;
     all.push_back({HealthKind("topics_nearly_full"), "mesh",

@@ -78,7 +78,12 @@ class TopicManager final : public Part, public ProblemSource {
     Status check_feature_level(const TopicDescription& before, const TopicDescription& after) const;
     Status check_capacity_for(const ConnectionId& from, Now now, const TopicDescription& before,
                               const TopicDescription& after);
-    std::uint32_t default_replicas(std::string_view topic) const;
+    // Whether a new topic that names no number of replicas gets an automatic one.
+    bool follows_mesh(std::string_view topic) const;
+    std::uint32_t default_replicas(bool is_automatic) const;
+    Status check_choices_are_kept() const;
+    Status apply_change(const TopicChange& change, const std::optional<MeshSnapshot>& mesh,
+                        TopicDescription& topic) const;
     MeshSnapshot snapshot_for(const Topic& topic) const;
     std::uint64_t max_register_bytes() const;
     TopicId draw_topic_id();

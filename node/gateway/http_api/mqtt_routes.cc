@@ -132,7 +132,7 @@ void store_retained(ApiCall& call, std::string_view name, std::string_view value
     call.ask<FindMqttTopicResponse>(FindMqttTopicRequest{name, true}, [&call, name,
                                                                        value](const FindMqttTopicResponse& found) {
         if (found.exists) return produce_retained(call, found.topic, name, value);
-        call.send(CreateTopicRequest{found.topic, 1, found.replicas, {{"max_batch_bytes", "4MB"}}},
+        call.send(CreateTopicRequest{found.topic, 1, kDefaultReplicas, {{"max_batch_bytes", "4MB"}}},
                   [&call, topic = found.topic, name, value](const Reply& reply) {
                       const Status status = reply.status();
                       status.ok() || status.code == ErrorCode::topic_exists ? produce_retained(call, topic, name, value)

@@ -5,6 +5,7 @@
 #include "node/gateway/http_api/http_limits.h"
 #include "node/gateway/http_api/positions.h"
 #include "node/gateway/http_api/routes.h"
+#include "schema/topics/automatic_settings.h"
 #include "schema/util/quantity.h"
 
 namespace sedge::gateway {
@@ -63,9 +64,13 @@ void create_topic(ApiCall& call) {
     request.topic = arguments.required_text("topic");
     request.partitions =
         static_cast<std::uint32_t>(arguments.number("partitions", 1, limits::kMaxPartitionsPerTopic).value_or(1));
-    request.replicas =
-        static_cast<std::uint32_t>(arguments.number("replicas", 1, limits::kMaxReplicas).value_or(kDefaultReplicas));
     request.config = arguments.pairs("config");
+    request.replicas = kDefaultReplicas;
+    if (arguments.text("replicas") == kAuto) {
+        request.config.emplace_back(kAutomatic, "replicas");
+    } else if (const auto replicas = arguments.number("replicas", 1, limits::kMaxReplicas)) {
+        request.replicas = static_cast<std::uint32_t>(*replicas);
+    }
     const bool may_exist = arguments.flag("if_not_exists");
     call.send(request, [&call, topic = request.topic, may_exist](const Reply& reply) {
         const ErrorResponse* error = reply.error();

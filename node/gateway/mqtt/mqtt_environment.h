@@ -24,9 +24,7 @@ struct MqttOptions {
     std::uint64_t seed = 0;         // random, and different at each start
     std::vector<MqttRule> rules{};  // of the file; the mesh's come before them
     std::uint32_t max_packet_bytes = kDefaultMaxPacketBytes;
-    // Of the rules' topics that the engine creates. A smaller mesh gets as many replicas as it has nodes.
-    std::uint32_t partitions = 1;
-    std::uint32_t replicas = 3;
+    std::uint32_t partitions = 1;  // of the rules' topics that the engine creates
     // Caps what clients ask for. It is also the expiry of a persistent session of MQTT 3.1.1.
     std::uint32_t max_session_expiry_s = 30 * 24 * 3600;
     // Of the whole mesh. Each node keeps the sessions and the retained messages in memory.

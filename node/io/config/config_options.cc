@@ -12,6 +12,7 @@
 #include "node/io/config/http_options.h"
 #include "node/io/config/security_options.h"
 #include "node/io/os/segment_size.h"
+#include "schema/topics/automatic_settings.h"
 #include "schema/util/closest_name.h"
 #include "schema/util/default_port.h"
 #include "schema/util/ipc_address.h"
@@ -100,6 +101,15 @@ Status set_budget_count(NodeConfig& config, std::string_view value) {
 template <auto Member>
 std::string show_budget_count(const NodeConfig& config) {
     return std::to_string(config.broker.*Member);
+}
+
+Status set_default_replicas(NodeConfig& config, std::string_view value) {
+    config.broker.default_replicas.reset();
+    if (folded_name(value) == kAuto) return {};
+    const auto number = parse_number(value, 1, limits::kMaxReplicas);
+    if (!number.ok()) return invalid_config(number.status().message + ", or auto");
+    config.broker.default_replicas = static_cast<std::uint32_t>(*number);
+    return {};
 }
 
 Status check_range(std::string_view value, std::uint64_t bytes, std::uint64_t least, std::uint64_t most) {
@@ -533,8 +543,8 @@ const std::array kOptions{
                  "health names a transaction that is open for so long",
                  set_budget_ms<&B::transaction_warning_ms, 1'000>, show_budget_ms<&B::transaction_warning_ms>},
     ConfigOption{
-        "default_replicas", "--default-replicas", Kind::one, "N", "the replicas of new topics that name no number",
-        set_budget_count<&B::default_replicas, 1, limits::kMaxReplicas>, show_budget_count<&B::default_replicas>},
+        "default_replicas", "--default-replicas", Kind::one, "N|auto", "the replicas of new topics that name no number; auto: one on each node, at most 3",
+        set_default_replicas, [](const N& c) { return c.broker.default_replicas ? std::to_string(*c.broker.default_replicas) : in_quotes(kAuto); }},
     ConfigOption{"default_retention", "--default-retention", Kind::one, "DURATION",
                  "the retention of new topics that set none", set_budget_ms<&B::default_retention_ms, 1'000>,
                  show_budget_ms<&B::default_retention_ms>},

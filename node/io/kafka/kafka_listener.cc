@@ -21,7 +21,7 @@ gateway::kafka::KafkaPolicy kafka_policy_of(const NodeConfig& config) {
     policy.is_proxy = config.kafka.is_proxy;
     policy.creates_topics = config.kafka.creates_topics;
     policy.default_partitions = config.kafka.default_partitions;
-    policy.default_replicas = config.broker.default_replicas;
+    policy.default_replicas = config.broker.default_replicas.value_or(kAutomaticReplicas);
     policy.has_keys = config.security.keys.has_value();
     policy.default_settings = config_pairs(defaults);
     policy.check_setting = [](std::string_view key, std::string_view value) {

@@ -33,7 +33,6 @@ gateway::mqtt::MqttOptions engine_options_of(const NodeConfig& config, const std
     options.notes_visits = true;
     options.is_secured = static_cast<bool>(config.security.keys);
     options.partitions = config.kafka.default_partitions;
-    options.replicas = std::max(options.replicas, config.broker.default_replicas);
     return options;
 }
 

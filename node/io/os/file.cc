@@ -103,6 +103,12 @@ std::optional<std::uint64_t> free_bytes(const File& file) {
     return static_cast<std::uint64_t>(::geteuid() == 0 ? disk.f_bfree : disk.f_bavail) * disk.f_frsize;
 }
 
+std::uint64_t used_bytes_beside(const File& file) {
+    struct statvfs disk{};
+    if (::fstatvfs(file.descriptor(), &disk) != 0) return 0;
+    return static_cast<std::uint64_t>(disk.f_blocks - disk.f_bfree) * disk.f_frsize;
+}
+
 bool is_in_memory(const std::string& path) {
     struct statfs file_system {};
     if (::statfs(path.c_str(), &file_system) != 0) return false;

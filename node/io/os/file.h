@@ -53,6 +53,8 @@ class File {
 // What the file system of this open file or directory has left for this process, as far as it tells: it does not know every quota. nullopt: it does
 // not tell.
 std::optional<std::uint64_t> free_bytes(const File& file);
+// What all files of that file system take; 0 if it does not say.
+std::uint64_t used_bytes_beside(const File& file);
 
 // Is this path on a file system that lives in memory (tmpfs, ramfs)?
 bool is_in_memory(const std::string& path);

@@ -30,7 +30,7 @@ constexpr int kEpochDigits = 10;
 constexpr std::string_view kIdentityMagic = "sedge-node";
 constexpr int kIdentityWithId = 2;     // as written by 0.1 and 0.2
 constexpr int kIdentityWithEpoch = 3;
-constexpr int kNewestIdentity = 4;  // has the same fields, and shuts release 0.3 out
+constexpr int kNewestIdentity = 5;  // has the same fields, and shuts earlier releases out
 
 std::string identity_crc_line(std::string_view text) {
     char crc[32];

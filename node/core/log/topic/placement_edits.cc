@@ -5,6 +5,7 @@
 
 #include "node/core/consensus/register_codec.h"
 #include "node/core/log/topic/placement.h"
+#include "node/core/log/topic/topic_defaults.h"
 #include "schema/limits.h"
 
 namespace sedge::node {
@@ -54,6 +55,7 @@ bool begin_move(TopicDescription& topic, PartitionIndex partition, const std::ve
     next.target = to;
     next.rate = rate;
     store_exception(topic, partition, std::move(next));
+    limit_min_insync(topic);
     return true;
 }
 
@@ -78,6 +80,7 @@ void abandon_partition(TopicDescription& topic, PartitionIndex partition, const 
                      .version = version,
                      .abandoned_at = version + 1,
                      .has_register = true});
+    limit_min_insync(topic);
 }
 
 void repair_placement(TopicDescription& topic, PartitionIndex partition, std::uint32_t switched_at,

@@ -16,7 +16,7 @@ Status wrong(std::string_view key, std::string_view value, std::string_view want
 
 Status set_min_insync(TopicConfig& config, std::string_view value) {
     const auto count = parse_whole_number(value);
-    if (!count || *count < 1 || *count > limits::kMaxReplicas) return wrong("min_insync", value, "1 to 7");
+    if (!count || *count < 1 || *count > limits::kMaxReplicas) return wrong("min_insync", value, "1 to 7, or auto");
     config.min_insync = static_cast<std::uint32_t>(*count);
     return {};
 }
@@ -28,7 +28,7 @@ Status set_retention(TopicConfig& config, std::string_view value) {
     }
     const auto retention_ms = parse_duration_ms(value);
     if (!retention_ms || *retention_ms == 0)
-        return wrong("retention", value, "a time such as 90s, 12h or 7d, or -1 for ever", duration_problem(value));
+        return wrong("retention", value, "a time such as 90s, 12h or 7d, -1 for ever, or auto", duration_problem(value));
     config.retention_ms = *retention_ms;
     return {};
 }
@@ -127,6 +127,13 @@ Status set_grown_from(TopicConfig& config, std::string_view value) {
     return {};
 }
 
+Status set_automatic(TopicConfig& config, std::string_view value) {
+    const auto settings = parse_automatic(value);
+    if (!settings) return wrong(kAutomatic, value, "some of min_insync,replicas,retention, or none");
+    config.automatic = settings;
+    return {};
+}
+
 std::string time_or_unlimited(std::optional<std::uint64_t> time_ms) { return time_ms ? format_duration_ms(*time_ms) : "-1"; }
 
 struct SettingAccess {
@@ -159,6 +166,7 @@ constexpr std::array<SettingAccess, kTopicSettings.size()> kSettingAccess{{
      [](const TopicConfig& c) { return switch_text(c.linked_both_ways); }},
     {kGrownFrom, set_grown_from, [](const TopicConfig& c) { return c.grown_from; }},
     {"linger", set_linger, [](const TopicConfig& c) { return format_duration_ms(c.linger_ms); }},
+    {kAutomatic, set_automatic, [](const TopicConfig& c) { return c.automatic ? format_automatic(*c.automatic) : std::string(); }},
 }};
 static_assert(std::ranges::equal(kSettingAccess, kTopicSettings, {}, &SettingAccess::name, &TopicSetting::name));
 

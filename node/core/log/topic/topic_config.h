@@ -11,6 +11,7 @@
 #include "schema/keys/partition_counts.h"
 #include "schema/limits.h"
 #include "schema/status.h"
+#include "schema/topics/automatic_settings.h"
 #include "schema/topics/linger.h"
 #include "schema/topics/topic_ancestors.h"
 
@@ -38,7 +39,11 @@ struct TopicConfig {
     bool linked_both_ways = false;                                        // the nodes set it, see link_cycles.h
     std::string grown_from{kNeverGrown};                                  // the nodes set it, see partition_counts.h
     std::uint32_t linger_ms = 0;                                          // feature level 4
+    std::optional<AutomaticSettings> automatic{};                         // absent until feature level 5, see topic_defaults.h
 
+    bool is_automatic(bool AutomaticSettings::*setting) const { return automatic && (*automatic).*setting; }
+    // The fewest replicas that a partition may be given. An automatic min_insync falls with them.
+    std::uint32_t required_replicas() const { return is_automatic(&AutomaticSettings::min_insync) ? 1 : min_insync; }
     // True if concurrent writes of a key in linked meshes are settled, see key_settler.h.
     bool converges() const { return compacts && linked_both_ways; }
     SyncPolicy sync_policy() const { return {linger_ms, !sync}; }

@@ -85,6 +85,13 @@ std::string_view native_value(const Settings& settings, const TopicSetting& key)
     return key.unlisted_value;
 }
 
+// The mesh manages these two unless they are set.
+bool has_automatic_default(const TopicSetting& key) { return key.name == "min_insync" || key.name == "retention"; }
+
+bool is_automatic(const Settings& settings, const TopicSetting& key) {
+    return native_value(settings, *find_topic_setting(kAutomatic)).find(key.name) != std::string_view::npos;
+}
+
 std::string kafka_value(const Settings& settings, const TopicSetting& key) {
     const std::string_view value = native_value(settings, key);
     if (key.form == SettingForm::timestamp_type) return value == "append" ? "LogAppendTime" : "CreateTime";
@@ -133,8 +140,8 @@ std::vector<DescribedSetting> describe_topic_settings(const KafkaPolicy& policy,
     std::vector<DescribedSetting> settings;
     for (const TopicSetting& key : mapped_keys()) {
         const std::string value = kafka_value(native, key);
-        settings.push_back(
-            {key.kafka_name, value, kafka_type(key), value == kafka_value(policy.default_settings, key)});
+        settings.push_back({key.kafka_name, value, kafka_type(key),
+                            is_automatic(native, key) || value == kafka_value(policy.default_settings, key)});
     }
     const bool syncs = syncs_each_write(native);
     for (const auto& [name, value] : kFlushKeys) {
@@ -181,6 +188,9 @@ Status add_native_setting(const KafkaPolicy& policy, std::string_view key, std::
         if (mapped.kafka_name != key) continue;
         if (value) {
             value = adapted_value(mapped, *value);
+        } else if (has_automatic_default(mapped)) {
+            native.emplace_back(mapped.name, kAuto);
+            return {};
         } else {
             key = mapped.name;
             value = native_value(policy.default_settings, mapped);
@@ -196,7 +206,7 @@ Status add_native_setting(const KafkaPolicy& policy, std::string_view key, std::
 Settings default_native_settings(const KafkaPolicy& policy) {
     Settings native;
     for (const TopicSetting& key : mapped_keys())
-        native.emplace_back(key.name, native_value(policy.default_settings, key));
+        native.emplace_back(key.name, has_automatic_default(key) ? kAuto : native_value(policy.default_settings, key));
     return native;
 }
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "node/gateway/mqtt/base/engine_limits.h"
-#include "node/gateway/session/node_roles.h"
 #include "schema/keys/partition_counts.h"
 #include "schema/mqtt/topic_names.h"
 #include "schema/topics/partitioner.h"
@@ -16,19 +15,16 @@ namespace {
 constexpr std::uint64_t kMetadataEveryMs = 1'000;
 // A single node tells its engine of each change.
 constexpr std::uint64_t kLoneMetadataEveryMs = 30'000;
-constexpr std::uint64_t kGrowthRetryMs = 5'000;
 // A record is larger than its packet, by the names of its headers.
 constexpr std::size_t kRecordOverheadBytes = 32U << 10;
 constexpr std::size_t kRelease02BatchBytes = (1U << 20) + kRecordOverheadBytes;
 
-MappedTopic::Spec own_topic_spec() {
-    return {1, kMqttReplicas, {kMqttTopicSettings.begin(), kMqttTopicSettings.end()}, true};
-}
+MappedTopic::Spec own_topic_spec() { return {1, {kMqttTopicSettings.begin(), kMqttTopicSettings.end()}, true}; }
 
 MappedTopic::Spec rule_topic_spec(const MqttOptions& options) {
     const std::size_t batch_bytes = std::clamp<std::size_t>(options.max_packet_bytes + kRecordOverheadBytes,
                                                             limits::kDefaultBatchBytes, limits::kMaxBatchBytes);
-    return {options.partitions, options.replicas, {{"max_batch_bytes", std::to_string(batch_bytes)}}, false};
+    return {options.partitions, {{"max_batch_bytes", std::to_string(batch_bytes)}}, false};
 }
 
 bool has_setting(const TopicInfo& info, std::string_view key, const auto& passes) {
@@ -120,7 +116,7 @@ ListOffsetsRequest MappedTopic::end_request(std::uint32_t partition, Isolation i
     return {name_, PartitionIndex{partition}, ListOffsetsRequest::At::end, 0, false, isolation};
 }
 
-void MappedTopic::on_metadata(const TopicInfo& info, std::uint32_t storing_nodes) {
+void MappedTopic::on_metadata(const TopicInfo& info) {
     std::uint64_t leaders = 0;
     for (const PartitionInfo& each : info.partitions) leaders += each.leader ? each.epoch.value + 1 : 0;
     if (std::exchange(leaders_, leaders) != leaders) ++leader_changes_;
@@ -130,15 +126,7 @@ void MappedTopic::on_metadata(const TopicInfo& info, std::uint32_t storing_nodes
         step_ = Step::look_up;
     }
     if (info.partitions.empty() || tag_of(info.id) != id_tag_) return;
-    // A number that has fallen is an operator's decision.
-    const std::size_t present = info.partitions.front().replicas.size();
-    most_replicas_ = std::max(most_replicas_, present);
-    const std::uint32_t wanted = std::min(spec_.replicas, storing_nodes);
-    const bool may_grow = (spec_.is_internal || created_tag_ == id_tag_) && present == most_replicas_;
-    if (!may_grow || present >= wanted || context_.now_ms() < next_growth_ms_) return;
-    next_growth_ms_ = context_.now_ms() + kGrowthRetryMs;
-    const std::string replicas = std::to_string(wanted);
-    alter_call_.start(AlterTopicRequest{name_, {{"replicas", replicas}}}, [](const Reply&) {});
+    most_replicas_ = std::max(most_replicas_, info.partitions.front().replicas.size());
 }
 
 void MappedTopic::look_up_again() {
@@ -182,7 +170,7 @@ void MappedTopic::ask_voters() {
 void MappedTopic::poll() {
     if (step_ == Step::none && awaits_voters_) step_ = Step::look_up;
     if (step_ == Step::none || call_.is_pending() || !context_.is_due(retry_.due_ms())) return;
-    if (step_ == Step::create) return create(spec_.replicas);
+    if (step_ == Step::create) return create();
     RequestStamp stamp;
     stamp.asks_voters = awaits_voters_;
     call_.start(
@@ -190,17 +178,10 @@ void MappedTopic::poll() {
         [this, is_from_voters = awaits_voters_](const Reply& reply) { on_reply(reply, is_from_voters); }, {}, stamp);
 }
 
-// The node rejects more replicas than it knows living nodes. Its view is newer than the last metadata.
-void MappedTopic::create(std::uint32_t replicas) {
-    CreateTopicRequest request{name_, spec_.partitions, replicas, {}};
+void MappedTopic::create() {
+    CreateTopicRequest request{name_, spec_.partitions, kDefaultReplicas, {}};
     for (const auto& [key, value] : spec_.config) request.config.emplace_back(key, value);
-    call_.start(request, [this, replicas](const Reply& reply) {
-        const ErrorResponse* error = reply.error();
-        if (error != nullptr && error->status.code == ErrorCode::invalid_config && replicas > 1)
-            return create(replicas - 1);
-        if (error == nullptr) created_tag_ = tag_of(std::get<TopicResponse>(reply.body).topic.id);
-        on_reply(reply, false);
-    });
+    call_.start(request, [this](const Reply& reply) { on_reply(reply, false); });
 }
 
 void MappedTopic::on_reply(const Reply& reply, bool is_from_voters) {
@@ -429,8 +410,7 @@ void MeshView::on_metadata(const Reply& reply) {
     if (is_only_member() && std::ranges::all_of(topics_, is_settled))
         can_rest_until_ms_ = context_.now_ms() + kLoneMetadataEveryMs;
     for (const TopicInfo& info : metadata->topics) {
-        if (const auto found = topics_.find(info.name); found != topics_.end())
-            found->second.on_metadata(info, storing_nodes_);
+        if (const auto found = topics_.find(info.name); found != topics_.end()) found->second.on_metadata(info);
     }
     for (const std::string& name : metadata->unknown) {
         if (const auto found = topics_.find(name); found != topics_.end()) found->second.on_missing();
@@ -449,7 +429,6 @@ void MeshView::list_nodes() {
 
 void MeshView::on_nodes(const std::vector<NodeInfo>& nodes) {
     living_.clear();
-    storing_nodes_ = 0;
     removed_.insert(members_.begin(), members_.end());
     members_.clear();
     possible_writers_.clear();
@@ -471,7 +450,6 @@ void MeshView::on_nodes(const std::vector<NodeInfo>& nodes) {
         if (node.state != "alive" && node.state != "suspect") continue;
         living_.push_back(node.name);
         dead_since_ms_.erase(node.name);
-        if (takes_replicas(node)) ++storing_nodes_;
     }
     std::ranges::sort(living_);
     context_.is_alone = is_only_member();

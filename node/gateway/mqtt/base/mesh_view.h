@@ -1,8 +1,7 @@
 // What the MQTT engine knows of its mesh: which nodes live, and the topics that it uses. Pure.
 //
 // A topic is created when it is first needed, not at the start. By then the other nodes have usually joined, and an
-// operator has had the chance to create it with other settings. If too few nodes live then, it gains replicas later:
-// an internal topic through any engine, and a topic of the rules through the one that has created it.
+// operator has had the chance to create it with other settings.
 #pragma once
 
 #include <algorithm>
@@ -35,7 +34,6 @@ class MappedTopic {
   public:
     struct Spec {
         std::uint32_t partitions = 1;
-        std::uint32_t replicas = 1;
         std::vector<std::pair<std::string, std::string>> config{};
         bool is_internal = false;
     };
@@ -104,7 +102,7 @@ class MappedTopic {
     std::uint64_t offered_until_ms() const { return offered_until_ms_; }
     void on_offered(std::uint64_t timestamp_ms) { offered_until_ms_ = std::max(offered_until_ms_, timestamp_ms); }
 
-    void on_metadata(const TopicInfo& info, std::uint32_t storing_nodes);
+    void on_metadata(const TopicInfo& info);
     void on_missing();
     // Its settings may have changed.
     void look_up_again();
@@ -119,7 +117,7 @@ class MappedTopic {
   private:
     enum class Step : std::uint8_t { none, look_up, create };
 
-    void create(std::uint32_t replicas);
+    void create();
     void ask_voters();
     void on_reply(const Reply& reply, bool is_from_voters);
     void on_described(const TopicInfo& info);
@@ -147,9 +145,7 @@ class MappedTopic {
     std::uint64_t leaders_ = 0, leader_changes_ = 0;
     std::uint32_t partitions_ = 0, first_partitions_ = 0, written_partitions_ = 0;
     std::size_t max_batch_bytes_ = limits::kDefaultBatchBytes;
-    std::uint64_t created_tag_ = 0;
     std::size_t most_replicas_ = 0;
-    std::uint64_t next_growth_ms_ = 0;
     std::uint64_t offered_until_ms_ = 0;
 };
 
@@ -227,7 +223,6 @@ class MeshView {
     bool are_rules_current_ = false;
     RequestChannel::Call rules_call_;
     Retry rules_retry_;
-    std::uint32_t storing_nodes_ = 0;
     Routes::Names members_, possible_writers_, stopped_, removed_;
     std::map<std::string, MappedTopic, std::less<>> topics_;
     MappedTopic* sessions_;
