@@ -111,6 +111,7 @@ KeyChange KeyValues::Impl::write(std::string_view topic, const RecordView& recor
     request.partition = partition;
     request.condition = plan.condition;
     request.min_offset = plan.min_offset;
+    request.is_put = record.value.has_value();
     bool may_be_stored = false;
     Reply reply = connection_.call_until(request, timeout_ms_, &may_be_stored, SharedBytes::take(batch.finish()));
     node_ = reply.node;

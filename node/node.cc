@@ -73,6 +73,10 @@ BrokerOptions broker_options(const NodeConfig& config, const NodeIdentity& ident
         options.labels.emplace_back(kClientCaLabel, "true");
     options.security = security_options(config);
     if (config.mqtt.is_on()) options.mqtt_file_rules = config.mqtt.engine.rules;
+    for (const gateway::ZmqEntry& each : config.zmq_entries) {
+        if (each.has_group() && !each.starts_at_end)
+            options.zmq_file_groups.emplace_back(each.topic, group_of(each, options.node_name));
+    }
     for (const HostPort& each : config.join) {
         options.join_addresses.push_back("tcp://" + to_string(port_above(each, kPeerPortDistance)));
     }
@@ -336,6 +340,7 @@ void Node::create_loop() {
         log_info("stopping");
         if (!wants_restart_) hooks_.stopping();
     };
+    hooks.drained = [this](Now now) { report_losses(now); };
     hooks.housekeeping = [this](Now now) { housekeeping(now); };
     hooks.look_at_disk = [this] {
         const File directory = File::open(config_.data_directory, O_RDONLY | O_DIRECTORY);
@@ -490,6 +495,11 @@ void Node::report_limits(Now now, std::vector<LimitUse> uses) {
     std::vector<HealthProblem> problems;
     for (const auto& each : listeners_) each->add_problems(problems);
     broker_->on_problems("listeners", std::move(problems));
+    report_losses(now);
+}
+
+void Node::report_losses(Now now) {
+    for (const auto& each : listeners_) broker_->on_losses(now, each->take_losses());
 }
 
 void Node::report_segment_wait(Now now) {

@@ -100,6 +100,7 @@ class Node {
     void add_listener_metrics(Now now, std::vector<Metric>& metrics) const;
     void report_key_mismatches();
     void report_limits(Now now, std::vector<LimitUse> uses);
+    void report_losses(Now now);
     void report_segment_wait(Now now);
     void trim_if_quiet(std::uint64_t traffic_bytes, std::uint64_t now_ms);
 

@@ -18,6 +18,13 @@ groups:
           summary: "{{ $labels.instance }} reports a problem that needs action."
           description: "`sedge cluster health` names the problem and says what to do."
 
+      - alert: SedgeRecordsLost
+        expr: max by (job) (sedge_losses) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Records are lost that a reader was to get."
+          description: "`sedge loss list` says which and why. `sedge loss ack` ends this alert."
+
       - alert: SedgeUnavailable
         expr: max by (job, kind) (sedge_health_problems{kind=~"no_majority|partition_without_leader|too_few_in_sync"}) > 0
         for: 1m

@@ -29,6 +29,7 @@
 #include "schema/limits.h"
 #include "schema/link_checks.h"
 #include "schema/links.h"
+#include "schema/losses.h"
 #include "schema/many_partitions.h"
 #include "schema/mqtt_clients.h"
 #include "schema/mqtt_retained.h"
@@ -111,6 +112,8 @@ struct ProduceRequest {
     Offset min_offset{};  // with a condition: the leader skips the offsets below it
     // For a topic with stamp_writer. The client's node sets it, whatever the client has sent.
     std::string_view writer{};
+    // "put": the record is a key's value, which must stay until it is replaced. The leader refuses it if the default retention would delete it.
+    bool is_put = false;
 };
 
 // "fetch": batches from `offset` on. A long poll: answers at once if there is a record, else within max_wait_ms.
@@ -241,7 +244,8 @@ using RequestBody =
                  CreateInvitationRequest, DeleteInvitationRequest, ListInvitationsRequest, EnrolRequest, FindMqttTopicRequest,
                  ReadMqttRetainedRequest, NoteLinkRequest, WatchTopicsRequest, DigestKeysRequest, AddZmqEntryRequest,
                  RemoveZmqEntryRequest, ListZmqEntriesRequest, ReportSiteRequest, ExpectSitesRequest, ForgetSiteRequest,
-                 ListSitesRequest, ListMqttClientsRequest, ConsumerHeartbeatRequest, DescribeMembersRequest>;
+                 ListSitesRequest, ListMqttClientsRequest, ConsumerHeartbeatRequest, DescribeMembersRequest,
+                 ListLossesRequest, AcknowledgeLossesRequest, NotePositionsRequest, FindSlowestGroupsRequest>;
 
 struct Request {
     std::uint64_t correlation_id = 0;

@@ -22,6 +22,7 @@
 #include "schema/last_values.h"
 #include "schema/link_checks.h"
 #include "schema/links.h"
+#include "schema/losses.h"
 #include "schema/many_partitions.h"
 #include "schema/mqtt_clients.h"
 #include "schema/mqtt_retained.h"
@@ -246,7 +247,7 @@ using ResponseBody = std::variant<HelloResponse, MetadataResponse, TopicResponse
                                   RevocationsResponse, OriginHistoryResponse, MqttRulesResponse, GetKeyResponse, InvitationsResponse,
                                   FindMqttTopicResponse, MqttRetainedResponse, WatchTopicsResponse, DigestKeysResponse,
                                   ZmqEntriesResponse, ReportSiteResponse, SitesResponse, MqttClientsResponse,
-                                  ConsumerHeartbeatResponse, DescribeMembersResponse>;
+                                  ConsumerHeartbeatResponse, DescribeMembersResponse, LossesResponse, SlowestGroupsResponse>;
 
 struct Response {
     std::uint64_t correlation_id = 0;

@@ -33,6 +33,7 @@ struct SiteReport {
 struct ReportSiteRequest {
     SiteReport report;
     std::uint64_t complete_age_ms = 0;  // of `complete_until_ms`, for a hub whose clock has gone back
+    std::uint64_t lost_records = 0;     // LossesResponse::total of the site, while its list has an entry
 };
 
 struct ReportSiteResponse {

@@ -15,6 +15,9 @@ namespace limits {
 inline constexpr std::size_t kMaxStoredZmqEntries = 64;
 }
 
+// Followed by a stored entry's name, it is that entry's group by default.
+inline constexpr std::string_view kEntryGroupPrefix = "zmq.";
+
 struct ZmqSetting {
     std::string key, value;
 

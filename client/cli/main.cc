@@ -12,6 +12,7 @@
 #include "client/bench/bench.h"
 #include "client/cli/backup/commands.h"
 #include "client/cli/commands.h"
+#include "client/cli/commands/loss_commands.h"
 #include "client/cli/mqtt/commands.h"
 #include "client/cli/output/complaint.h"
 #include "client/cli/completion/command.h"
@@ -127,6 +128,7 @@ int run(int argc, char** argv) {
     add_site_commands(app, context);
     add_zmq_commands(app, context);
     add_cluster_commands(app, context);
+    add_loss_commands(app, context);
     add_scaling_commands(app, context);
     add_security_commands(app, context);
     backup::add_backup_commands(app, context);

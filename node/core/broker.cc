@@ -48,6 +48,7 @@ void Broker::begin_shutdown(Now now) {
     Parts& p = *parts_;
     p.store_lingering(now);
     p.sites.begin_shutdown(now);
+    p.losses.begin_shutdown(now);
     p.lifecycle.begin_shutdown();
     p.replicas.begin_shutdown(now);
     p.clock.mark_while_idle(now);
@@ -104,6 +105,7 @@ void Broker::on_room(Now now, JournalRoom room) {
 
 void Broker::on_free_space(std::uint64_t free_bytes, std::uint64_t used_bytes) {
     parts_->balancer.survey().on_file_system({free_bytes, used_bytes});
+    parts_->reclaimer.on_file_system({free_bytes, used_bytes});
 }
 
 void Broker::on_storage_problems(std::vector<HealthProblem> problems) {
@@ -112,6 +114,10 @@ void Broker::on_storage_problems(std::vector<HealthProblem> problems) {
 
 void Broker::on_problems(std::string_view source, std::vector<HealthProblem> problems) {
     parts_->shell_problems.replace(source, std::move(problems));
+}
+
+void Broker::on_losses(Now now, std::vector<LossReport> losses) {
+    for (LossReport& each : losses) parts_->losses.report(now, std::move(each));
 }
 
 void Broker::on_notes(std::string_view source, std::vector<HealthProblem> notes) {

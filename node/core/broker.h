@@ -25,6 +25,7 @@
 #include "schema/bytes.h"
 #include "schema/response.h"
 #include "schema/status.h"
+#include "schema/util/loss_report.h"
 
 namespace sedge::node {
 
@@ -85,6 +86,8 @@ class Broker {
     void on_storage_problems(std::vector<HealthProblem> problems);
     // The problems of a gateway, for cluster_health. Replaces those that `source` has given before.
     void on_problems(std::string_view source, std::vector<HealthProblem> problems);
+    // What a gateway has found, for the mesh's list of losses.
+    void on_losses(Now now, std::vector<LossReport> losses);
     // The shell's notes for cluster_health. Replaces the notes that `source`, such as a gateway, has given before.
     void on_notes(std::string_view source, std::vector<HealthProblem> notes);
     // The use of the limits that only the shell knows, for health and metrics: replaces the list.

@@ -30,7 +30,7 @@ std::vector<Metric> Broker::metrics() const {
     add_counter(out, "sedge_other_requests_total", "Requests that are neither produce nor fetch",
                 p.requests.counters().other_requests);
     add_counter(out, "sedge_segment_rolls_total", "Journal segments begun", p.writes.counters().rolls);
-    add_counter(out, "sedge_records_expired_total", "Records that retention removed", p.retention.expired_records());
+    add_counter(out, "sedge_records_expired_total", "Records that retention removed", p.retention.expired_records() + p.reclaimer.expired_records());
     add_gauge(out, "sedge_topics", "Topics", p.catalogue.size());
     add_gauge(out, "sedge_partitions", "Partitions", p.catalogue.partitions());
     add_gauge(out, "sedge_unsynced_bytes", "Bytes accepted that are not yet stored as asked",
@@ -68,6 +68,7 @@ std::vector<Metric> Broker::metrics() const {
     p.monitor.add_lag_metrics(out);
     p.links.add_metrics(out);
     p.sites.add_metrics(out);
+    p.losses.add_metrics(out);
     p.limits.add_metrics(out);
     p.add_mesh_metrics(out);
     return out;

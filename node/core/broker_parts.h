@@ -20,7 +20,9 @@
 #include "node/core/keys/key_settler.h"
 #include "node/core/keys/stray_keys.h"
 #include "node/core/log/compacted/compacted_copies.h"
+#include "node/core/losses/loss_watch.h"
 #include "node/core/peer/own_requests.h"
+#include "node/core/readers/known_readers.h"
 #include "node/core/replication/leader/write_completion.h"
 #include "node/core/startup/checkpointer.h"
 #include "node/core/startup/journal_replay.h"
@@ -66,14 +68,16 @@ struct Broker::Parts {
         applier.add_listener(produce);
         applier.add_listener(move_reporter);
         applier.add_listener(links.deletions());
-        retention.connect(links.holds());
-        compactor.connect(links.holds(), tombstones);
+        retention.connect(links.holds(), readers);
+        reclaimer.connect(links.holds());
+        compactor.connect(links.holds(), readers, tombstones);
         limits.connect(sites);
         reporter.connect(
             {&integrity,     &reclaimer,     &compactor,        &retention, &shell_problems, &topics,
              &voters,        &fencing,       &incarnations,     &epochs,    &recovery,       &replicas.elections(),
              &member_health, &replicas,      &partition_health, &balancer,  &groups,         &links,
-             &mqtt_rules,    &plain_sockets, &stream,           &limits,    &sites,          &defaults});
+             &mqtt_rules,    &plain_sockets, &stream,           &limits,    &sites,          &defaults,
+             &readers,       &losses});
     }
     // The parts refer to each other.
     Parts(const Parts&) = delete;
@@ -112,6 +116,9 @@ struct Broker::Parts {
     TopicListing listing{context, cluster, peers};
     VoterLookups voter_lookups{catalogue, cluster, responder, listing};
     SurvivorSurvey survey{options, lifecycle, cluster, peers};
+
+    // --- Losses ---
+    Losses losses{context, responder, writes, cluster, voters};
 
     // --- Users and permissions ---
     UserDirectory users{options.security};
@@ -159,7 +166,7 @@ struct Broker::Parts {
     DefaultsKeeper defaults{context, cluster, writes, directory};
     MoveReporter move_reporter{catalogue, replicas.counters(), effects.remarks};
     RetentionEnforcer retention{options, catalogue, writes, clock, appender};
-    SpaceReclaimer reclaimer{context, writes, appender};
+    SpaceReclaimer reclaimer{context, writes, clock, appender};
     PurgeService purges{options, catalogue, cluster, peers, responder, writes, appender, replicas, reclaimer};
 
     // --- Keys ---
@@ -211,18 +218,23 @@ struct Broker::Parts {
     Balancer balancer{context, cluster, peers, responder, voters, directory, recovery, proposer};
 
     // --- Links to other meshes ---
-    Links links{context, responder, writes, cluster, voters, users, forwarder, sent, own_requests};
+    Links links{context, responder, writes, cluster, voters, users, forwarder, sent, own_requests, losses};
     TopicWatches watches{context, responder, cluster, authorizer, describer, fetch_many};
     KeyDigests digests{options, responder, authorizer, own_requests};
     Invitations invitations{context, responder, writes,       cluster,
                             voters,  users,     user_service, {mqtt_rules, links.directory(), own_requests}};
-    Sites sites{context, responder, writes, cluster, voters, users, forwarder, own_requests, events};
+    Sites sites{context, responder, writes, cluster, voters, users, forwarder, own_requests, events, losses};
 
     // --- Plain ZeroMQ sockets ---
     ZmqEntries plain_sockets{context, responder, writes, cluster, voters, voter_lookups, forwarder};
 
+    // --- The readers that retention waits for ---
+    KnownReaders readers{context, cluster, own_requests, links.directory(), plain_sockets, reclaimer};
+    PullPositionsService pulls{context, responder, users, own_requests};
+
     // --- Health ---
     Monitor monitor{context, peers, cluster, members, appender, directory, group_log, integrity, events};
+    LossWatch loss_watch{context, writes, fencing, group_log, monitor, losses};
     MemberHealth member_health{options, cluster, notes, balancer};
     PartitionHealth partition_health{options, catalogue, cluster, directory, describer};
     LimitWatch limits{context, cluster, responder, users, appender, topics, group_log, links, key_indexes, events};
@@ -234,17 +246,20 @@ struct Broker::Parts {
     DiagnosticsService diagnostics{options, responder, cluster, forwarder};
 
     // --- Dispatch ---
-    RegisterDispatcher register_updates{cluster,
-                                        {fencing, epochs, replicas, applier, user_applier, revocations, balancer,
-                                         stale_topics, quorum, links, mqtt_rules, invitations, plain_sockets, sites}};
+    RegisterDispatcher register_updates{
+        cluster,
+        {fencing, epochs, replicas, applier, user_applier, revocations, balancer, stale_topics, quorum, links,
+         mqtt_rules, invitations, plain_sockets, sites, losses}};
     RequestDispatcher requests{
-        context, responder, authorizer, client_facts, router, {recovery,      topics,        moves,        produce,
-                                                               fetch,         metadata,      groups,       health,
-                                                               user_service,  diagnostics,   balancer,     quorum,
-                                                               purges,        compactions,   produce_many, fetch_many,
-                                                               links,         mqtt_rules,    get_key,      invitations,
-                                                               write_fences,  mqtt_messages, watches,      digests,
-                                                               plain_sockets, sites,         devices}};
+        context,
+        responder,
+        authorizer,
+        client_facts,
+        router,
+        {recovery,      topics,      moves,    produce,     fetch,        metadata,      groups,       health,
+         user_service,  diagnostics, balancer, quorum,      purges,       compactions,   produce_many, fetch_many,
+         links,         mqtt_rules,  get_key,  invitations, write_fences, mqtt_messages, watches,      digests,
+         plain_sockets, sites,       devices,  losses,      pulls}};
     PeerDispatcher peer_messages{context,
                                  notes,
                                  cluster,
@@ -262,7 +277,7 @@ struct Broker::Parts {
         &fetch_many,   &retention,      &purges,        &compactor,    &compactions, &reclaimer,     &mqtt_rules,
         &key_indexes,  &key_conditions, &key_lookups,   &key_settler,  &link_cycles, &voter_lookups, &get_key,
         &tombstones,   &invitations,    &stray_keys,    &own_requests, &watches,     &plain_sockets, &produce,
-        &sites,        &defaults};
+        &sites,        &defaults,       &readers,       &loss_watch,   &losses};
 };
 
 }  // namespace sedge::node

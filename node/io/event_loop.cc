@@ -224,6 +224,7 @@ void EventLoop::begin_drain() {
 void EventLoop::begin_stop() {
     stopping_ = true;
     stop_began_ms_ = now_.monotonic_ms;
+    hooks_.drained(now_);
     broker_.begin_shutdown(now_);
     carry_out();
 }

@@ -44,6 +44,7 @@ struct EventLoopOptions {
 struct EventLoopHooks {
     std::function<void()> ready = [] {};                // once: the broker answers and its first write is stored
     std::function<void()> stopping = [] {};             // once: a clean end has begun
+    std::function<void(Now)> drained = [](Now) {};  // the ports have finished, and the core is about to stop
     std::function<void(Now)> housekeeping = [](Now) {};  // each housekeeping_interval_ms
     // Before each housekeeping, unless the last call has not returned. It may block, and runs beside the other hooks meanwhile.
     std::function<void()> look_at_disk = [] {};

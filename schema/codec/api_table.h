@@ -5,6 +5,7 @@
 #include "schema/codec/invitation_messages.h"
 #include "schema/codec/key_messages.h"
 #include "schema/codec/link_messages.h"
+#include "schema/codec/loss_messages.h"
 #include "schema/codec/mesh_messages.h"
 #include "schema/codec/mqtt_messages.h"
 #include "schema/codec/record_messages.h"
@@ -30,8 +31,8 @@ constexpr ApiTable joined_apis(const std::array<Api, Sizes>&... families) {
 
 // In the order of RequestBody.
 inline constexpr ApiTable kApis =
-    joined_apis(kGroupApis, kInvitationApis, kKeyApis, kLinkApis, kMeshApis, kMqttApis, kRecordApis, kSiteApis,
-                kTopicApis, kTransactionApis, kUserApis, kZmqApis);
+    joined_apis(kGroupApis, kInvitationApis, kKeyApis, kLinkApis, kLossApis, kMeshApis, kMqttApis, kRecordApis,
+                kSiteApis, kTopicApis, kTransactionApis, kUserApis, kZmqApis);
 static_assert(std::ranges::count(kApis, std::string_view(), &Api::name) == 0, "every request needs one row");
 
 inline void write_message(MsgpackWriter& writer, const ErrorResponse& error) {

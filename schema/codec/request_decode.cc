@@ -101,6 +101,7 @@ bool read_field(MsgpackReader& reader, FieldName name, ProduceRequest& request, 
     if (name == "if_offset") return read_u64(reader, name, request.condition.if_offset.emplace().value, why);
     if (name == "min_offset") return read_u64(reader, name, request.min_offset.value, why);
     if (name == "if_absent") return read_flag(reader, name, request.condition.if_absent, why);
+    if (name == "put") return read_flag(reader, name, request.is_put, why);
     if (name == "writer") return read_known(reader, name, request.writer, why);
     return skip_unknown(reader, name, why);
 }

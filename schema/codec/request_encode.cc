@@ -20,7 +20,7 @@ void write_request_fields(Buffer& out, const ProduceRequest& request) {
     writer.map(1u + request.partition.has_value() + has_acks + request.merge_answers + request.key.has_value() + request.value.has_value() +
                request.timestamp_ms.has_value() + request.headers.has_value() + request.at_offset.has_value() +
                request.condition.if_offset.has_value() + request.condition.if_absent + (request.min_offset != Offset{}) +
-               !request.writer.empty());
+               !request.writer.empty() + request.is_put);
     field("topic", request.topic);
     if (request.partition) field("partition", *request.partition);
     if (has_acks) field("acks", request.acks);
@@ -30,6 +30,7 @@ void write_request_fields(Buffer& out, const ProduceRequest& request) {
     if (request.condition.if_absent) field("if_absent", true);
     if (request.min_offset != Offset{}) field("min_offset", request.min_offset);
     if (!request.writer.empty()) field("writer", request.writer);
+    if (request.is_put) field("put", true);
     if (request.key) field("key", *request.key);
     if (request.timestamp_ms) field("timestamp_ms", *request.timestamp_ms);
     if (request.headers) {

@@ -44,7 +44,8 @@ inline constexpr auto kFields<SiteInfo> = Table{required("name", &SiteInfo::name
 
 template <>
 inline constexpr auto kFields<ReportSiteRequest> = Table{
-    required("report", &ReportSiteRequest::report), optional("complete_age_ms", &ReportSiteRequest::complete_age_ms)};
+    required("report", &ReportSiteRequest::report), optional("complete_age_ms", &ReportSiteRequest::complete_age_ms),
+    optional("lost_records", &ReportSiteRequest::lost_records)};
 
 template <>
 inline constexpr auto kFields<ReportSiteResponse> = Table{required("now_ms", &ReportSiteResponse::now_ms)};

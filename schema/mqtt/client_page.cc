@@ -14,6 +14,7 @@ void ClientPage::add(const RecordView& record) {
     if (key && key->id.starts_with(kSeamIdPrefix) && record.value) {
         if (auto seam = decode_seam(*record.value)) seams_.push_back(std::move(*seam));
     }
+    if (key && key->id.starts_with(kSlotIdPrefix)) slots_.apply(*key, record.value);
     if (!visit_key && (!key || !key->id.starts_with(kClientIdPrefix))) return;
     const std::string id(visit_key ? visit_key->client_id : key->id.substr(kClientIdPrefix.size()));
     if (id < first_ || (beyond_ && id >= *beyond_)) return;

@@ -27,13 +27,15 @@ class ClientPage {
     const std::optional<std::string>& next() const { return beyond_; }
     std::vector<StoredClient> clients() const;
     const std::vector<Seam>& seams() const { return seams_; }
+    // Of all shared subscriptions.
+    const SessionRows& slots() const { return slots_; }
 
   private:
     const std::string first_;
     const std::size_t max_clients_, max_bytes_;
     std::optional<std::string> beyond_;
     std::map<std::string, Visit> visits_;  // has every client of the page
-    SessionRows rows_;
+    SessionRows rows_, slots_;
     std::vector<Seam> seams_;
     Offset position_;
 };

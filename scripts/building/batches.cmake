@@ -27,7 +27,7 @@ sedge_batch(core_topics COLD node/core/log/topic node/core/startup node/core/top
 sedge_batch(core_access COLD node/core/access node/core/invitations node/core/links)
 sedge_batch(core_health COLD node/core/balance node/core/health node/core/planning)
 sedge_batch(core_plain_sockets COLD node/core/plain_sockets)
-sedge_batch(core_sites COLD node/core/devices node/core/sites)
+sedge_batch(core_sites COLD node/core/devices node/core/losses node/core/readers node/core/sites)
 
 sedge_batch(gateway_session node/gateway/link node/gateway/session)
 sedge_batch(gateway_far_systems node/gateway/far_systems)
@@ -49,7 +49,7 @@ sedge_batch(cli_records client/cli/commands client/cli/input client/cli/output)
 sedge_batch(cli_files client/cli/csv client/cli/ship)
 sedge_batch(cli_ship client/cli/ship/engine client/cli/ship/files)
 sedge_batch(cli_options COLD client/cli client/cli/*/command.cc client/cli/*/commands.cc client/bench/bench_commands.cc
-    client/cli/commands/compact_command.cc client/cli/commands/purge_command.cc)
+    client/cli/commands/compact_command.cc client/cli/commands/loss_commands.cc client/cli/commands/purge_command.cc)
 sedge_batch(cli_backup COLD client/cli/backup)
 sedge_batch(cli_administration COLD client/cli/plain_sockets client/cli/scaling client/cli/security client/cli/commands/cluster_commands.cc
     client/cli/commands/force_quorum_command.cc client/cli/commands/group_commands.cc client/cli/commands/topic_commands.cc

@@ -60,6 +60,19 @@ class MissingPermission {
         return on_topic(std::nullopt, kEveryTopic);
     }
 
+    // These name any topic and any group.
+    Missing operator()(const OneOf<ListLossesRequest, FindSlowestGroupsRequest> auto& /*request*/) const {
+        if (const Missing missing = on_topic(std::nullopt, kEveryTopic)) return missing;
+        return on_group(std::nullopt, kEveryTopic);
+    }
+    Missing operator()(const AcknowledgeLossesRequest& /*request*/) const {
+        if (const Missing missing = on_topic(Operation::manage, kEveryTopic)) return missing;
+        return on_group(std::nullopt, kEveryTopic);
+    }
+    Missing operator()(const NotePositionsRequest& /*request*/) const {
+        return std::nullopt;  // each position is authorized by itself
+    }
+
     Missing operator()(const GroupHeartbeatRequest& request) const {
         if (const Missing missing = on_group(Operation::read, request.group)) return missing;
         return on_subscription(request.topics);

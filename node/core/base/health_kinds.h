@@ -18,6 +18,7 @@ namespace health_table {
 
 enum class Severity : std::uint8_t {
     problem,  // needs action
+    loss,     // a problem until somebody acknowledges it; see losses/loss_list.h
     notice,   // worth knowing, but the mesh is healthy with it
     note,     // about a node's configuration; listed apart
 };
@@ -35,6 +36,7 @@ enum class Names : std::uint8_t {
     sources,        // the same, and the message names what others copy into it
     any_topic,
     transaction,  // a topic and a transactional id
+    reader,       // a topic, and a group or a device
     limit,        // see LimitRow::holder
     user,         // which only the admin may see
 };
@@ -90,7 +92,6 @@ inline constexpr std::array kRows{
     HealthRow{"records_damaged", Severity::problem, Witness::mesh, Names::subject_topic, true},
     HealthRow{"log_end_lost", Severity::notice, Witness::several, Names::subject_topic, false, kFeatureLevel4},
     HealthRow{"offsets_reused", Severity::notice, Witness::node, Names::any_topic, false, kFeatureLevel4},
-    HealthRow{"records_lost", Severity::notice, Witness::several, Names::subject_topic},
     HealthRow{"restore_unfinished", Severity::problem, Witness::node, Names::subject_topic},
     HealthRow{"gaining_copies", Severity::notice, Witness::mesh, Names::any_topic, false, kFeatureLevel5},
     HealthRow{"no_space_for_copies", Severity::problem, Witness::mesh, Names::any_topic},
@@ -107,6 +108,7 @@ inline constexpr std::array kRows{
     HealthRow{"foreign_segment", Severity::problem, Witness::node, Names::nothing},
     HealthRow{"kept_segments", Severity::problem, Witness::node, Names::nothing},
     HealthRow{"dropping_oldest", Severity::notice, Witness::node, Names::nothing},
+    HealthRow{"reader_keeps_records", Severity::notice, Witness::several, Names::reader, false, kFeatureLevel5},
     HealthRow{"disk_wear", Severity::notice, Witness::node, Names::nothing, false, 4},
     HealthRow{"clock_not_synchronised", Severity::notice, Witness::node, Names::any_topic},
     // Limits
@@ -120,18 +122,16 @@ inline constexpr std::array kRows{
     HealthRow{"zmq_stuck", Severity::problem, Witness::node, Names::any_topic},
     HealthRow{"zmq_not_running", Severity::problem, Witness::node, Names::any_topic},
     HealthRow{"zmq_no_node", Severity::problem, Witness::mesh, Names::any_topic},
-    HealthRow{"zmq_dropping", Severity::notice, Witness::node, Names::any_topic, false, kFeatureLevel3},
+    HealthRow{"zmq_skipping", Severity::notice, Witness::node, Names::any_topic, false, kFeatureLevel5},
     HealthRow{"mqtt_rules_differ", Severity::problem, Witness::mesh, Names::nothing},
     HealthRow{"mqtt_not_stored", Severity::problem, Witness::node, Names::nothing},
     HealthRow{"mqtt_share_stalled", Severity::notice, Witness::node, Names::any_topic, false, kFeatureLevel4},
     HealthRow{"mqtt_on_one_node", Severity::notice, Witness::mesh, Names::subject_topic, false, kFeatureLevel4},
-    HealthRow{"mqtt_gap", Severity::notice, Witness::node, Names::nothing, false, kFeatureLevel3},
+    HealthRow{"mqtt_skipping", Severity::notice, Witness::node, Names::nothing, false, kFeatureLevel5},
     HealthRow{"mqtt_moved_during_upgrade", Severity::notice, Witness::node, Names::nothing, false, kFeatureLevel4},
     // Links
     HealthRow{"link_stalled", Severity::problem, Witness::mesh, Names::any_topic},
     HealthRow{"link_diverged", Severity::problem, Witness::mesh, Names::any_topic},
-    HealthRow{"link_gap", Severity::notice, Witness::mesh, Names::any_topic},
-    HealthRow{"copy_gap", Severity::notice, Witness::node, Names::sources},
     HealthRow{"copy_cloned", Severity::problem, Witness::node, Names::sources},
     HealthRow{"link_may_diverge", Severity::notice, Witness::mesh, Names::any_topic, false, kFeatureLevel3},
     HealthRow{"link_cursor_forgotten", Severity::notice, Witness::mesh, Names::any_topic, false, kFeatureLevel3},
@@ -141,6 +141,15 @@ inline constexpr std::array kRows{
     HealthRow{"site_silent", Severity::problem, Witness::mesh, Names::any_topic},
     HealthRow{"site_away", Severity::notice, Witness::mesh, Names::any_topic, false, kFeatureLevel4},
     HealthRow{"site_unhealthy", Severity::notice, Witness::mesh, Names::any_topic, false, kFeatureLevel4},
+    // Losses
+    HealthRow{"records_lost", Severity::loss, Witness::several, Names::subject_topic},
+    HealthRow{"group_gap", Severity::loss, Witness::several, Names::reader, false, kFeatureLevel5},
+    HealthRow{"link_gap", Severity::loss, Witness::several, Names::any_topic},
+    HealthRow{"copy_gap", Severity::loss, Witness::several, Names::sources},
+    HealthRow{"mqtt_gap", Severity::loss, Witness::several, Names::reader},
+    HealthRow{"zmq_dropping", Severity::loss, Witness::several, Names::any_topic},
+    HealthRow{"site_loss", Severity::loss, Witness::several, Names::any_topic, false, kFeatureLevel5},
+    HealthRow{"hidden_losses", Severity::loss, Witness::node, Names::nothing},
     // The list itself
     HealthRow{"more_problems", Severity::notice, Witness::node, Names::nothing},
     HealthRow{"hidden_problems", Severity::problem, Witness::node, Names::nothing},

@@ -6,7 +6,12 @@ namespace sedge::node {
 
 bool needs_action(const HealthProblem& problem) {
     const HealthRow* row = find_health_row(problem.kind);
-    return row == nullptr || row->severity == health_table::Severity::problem;
+    return row == nullptr || row->severity <= health_table::Severity::loss;
+}
+
+bool is_loss(const HealthProblem& problem) {
+    const HealthRow* row = find_health_row(problem.kind);
+    return row != nullptr && row->severity == health_table::Severity::loss;
 }
 
 bool is_node_local(const HealthProblem& problem, std::string_view reporter) {

@@ -12,6 +12,7 @@
 namespace sedge::node {
 
 bool needs_action(const HealthProblem& problem);
+bool is_loss(const HealthProblem& problem);
 // True if only the node that reports the problem may know of it. False for the kinds that every node works out for itself from gossip
 // and registers.
 bool is_node_local(const HealthProblem& problem, std::string_view reporter);

@@ -64,6 +64,8 @@ struct BrokerOptions {
         30'000;  // a voter that is dead for so long gives its vote to another node, if there is one
     std::optional<std::uint32_t> default_replicas{};  // of a topic whose creator names no number; absent: automatic
     std::vector<MqttRule> mqtt_file_rules;            // of the configuration file, on a node with an MQTT port
+    // The topics and groups of the outputs in this node's file that begin at their topic's start.
+    std::vector<std::pair<std::string, std::string>> zmq_file_groups{};
     std::uint64_t move_bytes_per_second = 32u << 20;  // that this node sends for moves, unless a move names a rate
     std::uint64_t rebuild_after_ms =
         UINT64_MAX;                             // the replicas of a node that is dead for so long are rebuilt elsewhere

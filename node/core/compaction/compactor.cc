@@ -95,7 +95,6 @@ void Compactor::review(Now now) {
     const bool refills = queue_.empty();
     const bool is_thorough = refills && now.monotonic_ms >= next_thorough_ms_;
     if (is_thorough) next_thorough_ms_ = now.monotonic_ms + kThoroughReviewMs;
-    const AgeClocks clocks = clocks_at(now);
     const std::uint64_t min_bytes = is_thorough ? 0 : options_.segment_bytes / kMinDirtyShare;
     std::erase_if(setbacks_, [this](const auto& each) { return compacted_topic(each.first) == nullptr; });
     deadlines_.forget_deleted(catalogue_);
@@ -104,7 +103,7 @@ void Compactor::review(Now now) {
     for (const auto& [name, topic] : catalogue_.topics()) {
         if (!topic->description.config.compacts) continue;
         for (const auto& partition : topic->partitions) {
-            Backlog backlog = backlog_at(*topic, *partition, clocks);
+            Backlog backlog = backlog_at(now, *topic, *partition);
             deadlines_.on_review(now.monotonic_ms, options_.retention_check_interval_ms, topic->description.config,
                                  partition->id, backlog.limit);
             backlog.owed_to = deadlines_.owed_to(partition->id);
@@ -123,12 +122,11 @@ void Compactor::review(Now now) {
 }
 
 void Compactor::begin_next(Now now) {
-    const AgeClocks clocks = clocks_at(now);
     const auto begins = [&](const PartitionId& id, const auto& is_wanted) {
         const Topic* topic = compacted_topic(id);
         if (topic == nullptr || must_wait(now, id)) return false;
         const Partition& partition = *catalogue_.find(id);
-        const Backlog backlog = backlog_at(*topic, partition, clocks);
+        const Backlog backlog = backlog_at(now, *topic, partition);
         if (!is_wanted(backlog)) return false;
         read_before_pass_ = runner_.counters().read_bytes;
         runner_.begin(*topic, partition, backlog);
@@ -176,7 +174,7 @@ void Compactor::on_switched(Now now, const PassRunner::Report& report) {
         request->second.bytes_read += runner_.counters().read_bytes - read_before_pass_;
     const Topic& topic = *catalogue_.find(report.partition.topic);
     // A log that is far behind does not wait for the next review.
-    const Backlog backlog = backlog_at(topic, *catalogue_.find(report.partition), clocks_at(now));
+    const Backlog backlog = backlog_at(now, topic, *catalogue_.find(report.partition));
     if (is_due(backlog, options_.segment_bytes)) {
         queue_.push_back(report.partition);
     } else if (was_full_ && report.freed_bytes < report.written_bytes / kWastefulShare) {
@@ -222,11 +220,13 @@ void Compactor::log_passes(Now now) {
 // --- For an operator ---
 
 Offset Compactor::limit_of(Now now, const Topic& topic, const Partition& partition) const {
-    return backlog_at(topic, partition, clocks_at(now)).limit;
+    return backlog_at(now, topic, partition).limit;
 }
 
 Compactor::Progress Compactor::request(Now now, const Topic& topic, const Partition& partition, Offset up_to) {
-    const Backlog backlog = backlog_at(topic, partition, clocks_at(now));
+    bool awaits_readers = false;
+    const Backlog backlog = backlog_at(now, topic, partition, &awaits_readers);
+    if (awaits_readers) return {};
     if (!has_work_below(backlog, up_to)) {
         if (std::exchange(has_unreclaimed_space_, false)) reclaimer_.on_purged(now);
         return {true};
@@ -275,10 +275,17 @@ void Compactor::add_metrics(std::vector<Metric>& out) const {
     add_gauge(out, "sedge_compaction_dirty_bytes", "Bytes of records that compaction has yet to see", dirty_bytes_);
 }
 
-Backlog Compactor::backlog_at(const Topic& topic, const Partition& partition, const AgeClocks& clocks) const {
+Backlog Compactor::backlog_at(Now now, const Topic& topic, const Partition& partition, bool* awaits_readers) const {
+    const AgeClocks clocks = clocks_at(now);
     const TombstoneHolds::Kept kept = tombstones_->kept_in(topic, partition);
     const Offset unsent = holds_->held_from(topic, partition.id.partition).value_or(partition.end);
     Backlog backlog = backlog_of(topic, partition, clocks, std::min(unsent, kept.all_from));
+    if (backlog.expired_bytes > 0) {
+        const auto [cleared, is_pending] = readers_->clear(now, topic, partition, ReaderHolds::Purpose::tombstones,
+                                                           backlog.drop_below, awaits_readers != nullptr);
+        if (awaits_readers != nullptr) *awaits_readers = is_pending;
+        if (cleared < backlog.drop_below) backlog = backlog_of(topic, partition, clocks, cleared);
+    }
     backlog.kept_tombstones = kept.others;
     backlog.owed_to = deadlines_.owed_to(partition.id);
     return backlog;

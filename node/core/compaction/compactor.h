@@ -35,7 +35,8 @@ class Compactor final : public Part, public ProblemSource {
     Compactor(const CoreContext& context, const Cluster& cluster, DiskReads& disk, WriteQueue& writes,
               const RecordClock& clock, LogAppender& appender, DamageListener& damage, SpaceReclaimer& reclaimer);
 
-    void connect(const LogHolds& holds, const TombstoneHolds& tombstones) {
+    void connect(const LogHolds& holds, ReaderHolds& readers, const TombstoneHolds& tombstones) {
+        readers_ = &readers;
         holds_ = &holds;
         tombstones_ = &tombstones;
     }
@@ -70,7 +71,8 @@ class Compactor final : public Part, public ProblemSource {
     };
 
     AgeClocks clocks_at(Now now) const;
-    Backlog backlog_at(const Topic& topic, const Partition& partition, const AgeClocks& clocks) const;
+    // With `awaits_readers`, an operator waits, and learns whether more tombstones may soon be cleared.
+    Backlog backlog_at(Now now, const Topic& topic, const Partition& partition, bool* awaits_readers = nullptr) const;
     bool may_work() const;
     bool is_hurried() const { return !requests_.empty() || writes_.segment().lacks_space(); }
     bool must_wait(Now now, const PartitionId& partition) const;
@@ -85,6 +87,7 @@ class Compactor final : public Part, public ProblemSource {
     void log_passes(Now now);
 
     const LogHolds* holds_ = nullptr;
+    ReaderHolds* readers_ = nullptr;
     const TombstoneHolds* tombstones_ = nullptr;
     const BrokerOptions& options_;
     const Lifecycle& lifecycle_;

@@ -42,6 +42,8 @@ void RegisterDispatcher::apply_updates(Now now) {
             to_.plain_sockets.on_register(now, value);
         } else if (const auto shard = site_shard_of_key(key)) {
             to_.sites.on_register(*shard, value);
+        } else if (key == kLossesKey) {
+            to_.losses.on_register(value);
         } else if (key == kVotersKey) {
             to_.stale.on_voters(now);
             if (to_.quorum.on_voters(now)) {  // the stored users, links and rules must be confirmed again
@@ -52,6 +54,7 @@ void RegisterDispatcher::apply_updates(Now now) {
                 to_.invitations.load(now);
                 to_.plain_sockets.load(now);
                 to_.sites.load(now);
+                to_.losses.load(now);
             }
             to_.fencing.review(now);
         }

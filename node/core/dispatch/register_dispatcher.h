@@ -7,6 +7,7 @@
 #include "node/core/cluster/cluster.h"
 #include "node/core/invitations/invitations.h"
 #include "node/core/links/links.h"
+#include "node/core/losses/losses.h"
 #include "node/core/plain_sockets/zmq_entries.h"
 #include "node/core/replication/replica_manager.h"
 #include "node/core/requests/quorum_service.h"
@@ -35,6 +36,7 @@ struct RegisterReceivers {
     Invitations& invitations;
     ZmqEntries& plain_sockets;
     Sites& sites;
+    Losses& losses;
 };
 
 class RegisterDispatcher {

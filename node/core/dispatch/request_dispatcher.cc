@@ -104,6 +104,12 @@ auto RequestDispatcher::link_handlers(const Now& now, const ConnectionId& from, 
         [&](const OneOf<ReportSiteRequest, ExpectSitesRequest, ForgetSiteRequest, ListSitesRequest> auto& body) {
             if (admit_admin(from, id)) to_.sites.on_request(now, from, id, body);
         },
+        [&](const OneOf<ListLossesRequest, AcknowledgeLossesRequest> auto& body) {
+            if (admit_admin(from, id)) to_.losses.on_request(now, from, id, body);
+        },
+        [&](const NotePositionsRequest& body) {
+            if (admit_admin(from, id)) to_.pulls.on_request(from, id, body);
+        },
         [&](const DigestKeysRequest& body) {
             if (admit_other(from, id)) to_.digests.on_request(now, from, id, body);
         },
@@ -165,7 +171,7 @@ void RequestDispatcher::serve(Now now, const ConnectionId& from, const Request& 
                         DeleteGroupRequest, JoinGroupRequest, SyncGroupRequest, ClassicHeartbeatRequest,
                         LeaveGroupRequest, DeleteOffsetsRequest, ConsumerHeartbeatRequest, DescribeMembersRequest,
                         InitTransactionsRequest, AddToTransactionRequest, EndTransactionRequest,
-                        ListTransactionsRequest, AbortTransactionRequest> auto&) {
+                        ListTransactionsRequest, AbortTransactionRequest, FindSlowestGroupsRequest> auto&) {
             if (admit_other(from, id)) to_.groups.on_request(now, from, request);
         },
         [&](const CreateTopicRequest& body) {

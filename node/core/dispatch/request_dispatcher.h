@@ -18,7 +18,9 @@
 #include "node/core/links/key_digests.h"
 #include "node/core/links/links.h"
 #include "node/core/links/topic_watches.h"
+#include "node/core/losses/losses.h"
 #include "node/core/plain_sockets/zmq_entries.h"
+#include "node/core/readers/pull_positions_service.h"
 #include "node/core/replication/election/unclean_recovery.h"
 #include "node/core/requests/client_facts.h"
 #include "node/core/requests/fetch/fetch_service.h"
@@ -66,6 +68,8 @@ struct RequestReceivers {
     ZmqEntries& plain_sockets;
     Sites& sites;
     DeviceLists& devices;
+    Losses& losses;
+    PullPositionsService& pulls;
 };
 
 class RequestDispatcher {

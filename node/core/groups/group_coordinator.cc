@@ -95,6 +95,11 @@ Status GroupCoordinator::serve(std::uint64_t now_ms, const Asker& from, const Re
             if (group.classic.exists()) return Status{ErrorCode::inconsistent_protocol, "the group is a classic one"};
             return conclude({}, from, describe_members(store_, group.members));
         },
+        [&](const FindSlowestGroupsRequest& body) {
+            const auto topic = store_.find_topic(body.topic);
+            if (!topic) return Status{ErrorCode::unknown_topic, "there is no topic '" + std::string(excerpt(body.topic)) + "'"};
+            return conclude({}, from, slowest_groups(store_, *topic, body.expected));
+        },
         [&](const ListGroupsRequest&) {
             store_.reply(from, list_groups(store_));
             return Status();

@@ -58,6 +58,15 @@ std::optional<std::set<std::string>> subscriptions_of(const ConsumerGroup& group
     return all;
 }
 
+// Those whose names differ from this one only behind its last slash.
+std::size_t groups_beside(const ConsumerGroups& groups, std::string_view name) {
+    const std::string_view prefix = name.substr(0, name.rfind('/') + 1);
+    std::size_t count = 0;
+    for (auto each = groups.lower_bound(prefix); each != groups.end() && each->first.starts_with(prefix); ++each)
+        ++count;
+    return count;
+}
+
 }  // namespace
 
 Buffer GroupOffsets::Changes::encode() const {
@@ -141,6 +150,13 @@ GroupOffsets::Changes GroupOffsets::changes_of(const Request& request, bool over
 
 Status GroupOffsets::check_limits(std::string_view group, const Changes& changes) const {
     if (changes.offsets.empty()) return {};
+    // The node commits these for the sites, so no user's share limits them.
+    if (group.starts_with(kPullGroupPrefix) && !store_.has(group) &&
+        groups_beside(store_.groups(), group) >= limits::kMaxPullsPerSite) {
+        return {ErrorCode::invalid_config,
+                "the mesh keeps the positions of " + std::to_string(limits::kMaxPullsPerSite) +
+                    " links of one site; remove those of former links with `sedge group delete`"};
+    }
     const ConsumerGroup& stored = store_.group(group);
     std::size_t more = 0, new_bytes = 0, old_bytes = 0;
     for (const auto& [id, offset] : changes.offsets) {

@@ -66,6 +66,26 @@ ListGroupsResponse list_groups(const GroupStore& store) {
     return response;
 }
 
+SlowestGroupsResponse slowest_groups(const GroupStore& store, TopicPartitions topic,
+                                     const std::vector<std::string_view>& expected) {
+    SlowestGroupsResponse response;
+    const auto add = [&](std::string_view name, const ConsumerGroup& group) {
+        for (PartitionIndex index; index.value < topic.partitions; ++index.value) {
+            const auto commit = group.committed.find({topic.topic, index});
+            const Offset next = commit == group.committed.end() ? Offset{} : commit->second.next;
+            if (index.value == response.partitions.size())
+                response.partitions.push_back({index, std::string(name), next});
+            if (next < response.partitions[index.value].offset)
+                response.partitions[index.value] = {index, std::string(name), next};
+        }
+    };
+    for (const auto& [name, group] : store.groups()) {
+        if (group.has_commits_in(topic.topic)) add(name, group);
+    }
+    for (const std::string_view name : expected) add(name, store.group(name));
+    return response;
+}
+
 DescribeGroupResponse describe_group(const GroupStore& store, const ConsumerGroup& group) {
     DescribeGroupResponse response{{}, describe_offsets(store, group), classic_info_of(group.classic)};
     for (const auto& [id, member] : group.members.by_id) {

@@ -6,6 +6,9 @@
 namespace sedge::node {
 
 ListGroupsResponse list_groups(const GroupStore& store);
+// A group that has committed an offset in a topic needs all of that topic's other partitions.
+SlowestGroupsResponse slowest_groups(const GroupStore& store, TopicPartitions topic,
+                                     const std::vector<std::string_view>& expected);
 DescribeGroupResponse describe_group(const GroupStore& store, const ConsumerGroup& group);
 DescribeMembersResponse describe_members(const GroupStore& store, const GroupMembers& members);
 // The member must exist.

@@ -74,6 +74,11 @@ std::optional<LogEnd> LogEnds::find(const Topic& topic, const Partition& partiti
                   std::max(local.high_watermark, heard->second.high_watermark)};
 }
 
+Offset LogEnds::heard_start(const PartitionId& partition) const {
+    const auto heard = received_.find(partition);
+    return heard == received_.end() ? Offset{} : heard->second.start;
+}
+
 void LogEnds::send(NodeId to, const LogEndsMessage& message) {
     Buffer payload;
     encode_log_ends(message, payload);

@@ -30,6 +30,8 @@ class LogEnds {
     void forget(TopicId topic);
     // The best that this node knows; nullopt if it neither keeps the partition nor has heard of it.
     std::optional<LogEnd> find(const Topic& topic, const Partition& partition) const;
+    // 0 if no leader has reported it.
+    Offset heard_start(const PartitionId& partition) const;
 
   private:
     void send_changes(std::uint64_t now_ms);

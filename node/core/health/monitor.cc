@@ -96,6 +96,10 @@ std::optional<KnownLogEnd> Monitor::log_end(const PartitionId& id) const {
     return heard ? std::optional(KnownLogEnd{heard->high_watermark, false}) : std::nullopt;
 }
 
+Offset Monitor::known_start(const Topic& topic, const Partition& partition) const {
+    return directory_.leads_here(topic, partition.id.partition) ? partition.start : log_ends_.heard_start(partition.id);
+}
+
 std::optional<NodeId> Monitor::witness_node() const {
     const Topic* topic = catalogue_.find(kGroupsTopic);
     return topic == nullptr ? std::nullopt : directory_.leader_of(*topic, PartitionIndex{0});

@@ -44,6 +44,8 @@ class Monitor final : public TopicListener,
     std::optional<NodeId> witness_node() const override;
     Offset witnessed_end(const PartitionId& id) const override;
 
+    // The log's start, as the node that coordinates the groups knows it. A follower's own may be higher.
+    Offset known_start(const Topic& topic, const Partition& partition) const;
     // Adds nothing unless this node coordinates the groups.
     void add_lag_metrics(std::vector<Metric>& out) const;
 

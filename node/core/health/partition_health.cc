@@ -15,15 +15,6 @@ namespace {
 
 constexpr std::size_t kMaxPartitionProblems = 100;
 
-void add_lost_records(const std::string& subject, const Partition& partition, std::vector<HealthProblem>& all) {
-    if (partition.log == nullptr) return;
-    for (const ReplicaLog::Lost& lost : partition.log->lost)
-        all.push_back(
-            {HealthKind("records_lost"), subject,
-             "offsets " + std::to_string(lost.from.value) + " to " + std::to_string(lost.to.value - 1) +
-                 " were lost with every replica that had them; this note goes when retention has passed them"});
-}
-
 // A move is no problem: its new replicas need not be in sync yet, nor its old ones any more.
 std::size_t expected_in_sync(const TopicDescription& topic, PartitionIndex partition) {
     return std::min(source_of(topic, partition).size(), target_of(topic, partition).size());
@@ -76,7 +67,6 @@ void PartitionHealth::add_problems(Now now, std::vector<HealthProblem>& all) con
             else if (in_sync < expected && degraded.size() < kMaxPartitionProblems)
                 degraded.push_back(
                     {HealthKind("replicas_not_in_sync"), subject, count + "; the others are down or catch up"});
-            add_lost_records(subject, *partition, all);
         }
     }
     for (HealthProblem& each : degraded)

@@ -30,6 +30,7 @@ bool has_hidden_message(const HealthProblem& problem, const Viewer& viewer) {
     const HealthRow* row = find_health_row(problem.kind);
     if (row == nullptr || row->names == Names::user) return true;
     if (row->names == Names::transaction) return !viewer.may_see_all(ResourceKind::transaction);
+    if (row->names == Names::reader) return !viewer.may_see_all(ResourceKind::group);
     if (row->names == Names::sources) {
         std::vector<Permission> whole = viewer.permissions;
         std::erase_if(whole, [](const Permission& each) { return !each.key.empty(); });
@@ -53,8 +54,10 @@ bool may_see_label(const Viewer& viewer, std::string_view label, std::string_vie
 ClusterHealthResponse visible_health(ClusterHealthResponse health, const Viewer& viewer) {
     if (viewer.is_unrestricted) return health;
     const auto is_hidden = [&](const HealthProblem& each) { return is_hidden_problem(each, viewer); };
-    const bool hides_action = std::ranges::any_of(
-        health.problems, [&](const HealthProblem& each) { return needs_action(each) && is_hidden(each); });
+    bool hides_action = false, hides_loss = false;
+    for (const HealthProblem& each : health.problems) {
+        if (needs_action(each) && is_hidden(each)) (is_loss(each) ? hides_loss : hides_action) = true;
+    }
     for (std::vector<HealthProblem>* list : {&health.problems, &health.notes}) {
         std::erase_if(*list, is_hidden);
         for (HealthProblem& each : *list) {
@@ -65,6 +68,10 @@ ClusterHealthResponse visible_health(ClusterHealthResponse health, const Viewer&
     if (hides_action) {
         health.problems.push_back({HealthKind("hidden_problems"), "mesh",
                                    "there are problems that this user may not see; ask with the admin's key"});
+    }
+    if (hides_loss) {
+        health.problems.push_back({HealthKind("hidden_losses"), "mesh",
+                                   "there are losses that this user may not see; ask with the admin's key"});
     }
     return health;
 }

@@ -11,13 +11,14 @@ namespace sedge::node {
 
 LinkAssignment::LinkAssignment(const BrokerOptions& options, const Lifecycle& lifecycle, const Cluster& cluster,
                                LinkKeyring& keyring, const LinkDirectory& directory, LinkStatuses& statuses,
-                               std::vector<Remark>& remarks)
+                               Losses& losses, std::vector<Remark>& remarks)
     : options_(options),
       lifecycle_(lifecycle),
       cluster_(cluster),
       keyring_(keyring),
       directory_(directory),
       statuses_(statuses),
+      losses_(losses),
       remarks_(remarks) {}
 
 void LinkAssignment::review(Now now) {

@@ -10,6 +10,7 @@
 #include "node/core/links/link_board.h"
 #include "node/core/links/link_keyring.h"
 #include "node/core/links/link_statuses.h"
+#include "node/core/losses/losses.h"
 
 namespace sedge::node {
 
@@ -18,7 +19,7 @@ class LinkAssignment final : public LinkBoard {
     static constexpr std::uint64_t kReviewIntervalMs = 250, kLoneReviewIntervalMs = 1'000;
 
     LinkAssignment(const BrokerOptions& options, const Lifecycle& lifecycle, const Cluster& cluster,
-                   LinkKeyring& keyring, const LinkDirectory& directory, LinkStatuses& statuses,
+                   LinkKeyring& keyring, const LinkDirectory& directory, LinkStatuses& statuses, Losses& losses,
                    std::vector<Remark>& remarks);
 
     // Call it after each change of the directory.
@@ -36,6 +37,9 @@ class LinkAssignment final : public LinkBoard {
     std::uint64_t version() const override { return version_; }
     std::vector<AssignedLink> assigned() const override { return assigned_; }
     void report(Now now, LinkStatus status) override;
+    void report_losses(Now now, std::vector<LossReport> losses) override {
+        for (LossReport& each : losses) losses_.report(now, std::move(each));
+    }
 
   private:
     std::vector<AssignedLink> unseal_links(Now now);
@@ -46,6 +50,7 @@ class LinkAssignment final : public LinkBoard {
     LinkKeyring& keyring_;
     const LinkDirectory& directory_;
     LinkStatuses& statuses_;
+    Losses& losses_;
     std::vector<Remark>& remarks_;
 
     NodeId runner_;

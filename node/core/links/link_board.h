@@ -13,6 +13,7 @@
 #include "node/core/base/effects.h"
 #include "node/core/links/secret_sealer.h"
 #include "schema/links.h"
+#include "schema/util/loss_report.h"
 #include "schema/z85.h"
 
 namespace sedge::node {
@@ -43,6 +44,8 @@ class LinkBoard {
     // once a second for each link, and as soon as its state changes. The core shows the status in list_links, health
     // and metrics on every node, and lets retention pass the offsets that are `sent`.
     virtual void report(Now now, LinkStatus status) = 0;
+    // Call it as often as report().
+    virtual void report_losses(Now now, std::vector<LossReport> losses) = 0;
 };
 
 }  // namespace sedge::node

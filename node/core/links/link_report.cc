@@ -26,21 +26,6 @@ void add_link_problems(Now now, const LinkDirectory& directory, const LinkStatus
                            status.stall->reason + ": " + status.stall->message +
                                "; lag in records: " + std::to_string(status.lag_records) + see});
         }
-        if (status.gaps.records > 0 && now.wall_ms < status.gaps.last_ms + kGapProblemMs) {
-            all.push_back(
-                {HealthKind("link_gap"), link.name,
-                 "the source dropped " + std::string(status.doubted_records != 0 ? "up to " : "") +
-                     std::to_string(status.gaps.records) +
-                     " records before the link could copy them, by retention, compaction, a purge or the deletion of "
-                     "their topic" +
-                     (remote_kind_of(link) == RemoteKind::sedge
-                          ? ""
-                          : "; or the far side has lost its session or records, or sent what this mesh cannot store") +
-                     (link.every_ms == 0 || link.pull.empty() ? ""
-                                                              : "; a pulled topic that is deleted between two rounds "
-                                                                "counts as one record, since its end is unknown") +
-                     see});
-        }
         if (!status.divergence.empty()) all.push_back({HealthKind("link_diverged"), link.name, status.divergence});
         if (status.delivery == kDeliveryInDoubt)
             all.push_back({HealthKind("link_cursor_forgotten"), link.name, status.delivery});

@@ -6,9 +6,6 @@
 namespace sedge::node {
 namespace {
 
-constexpr std::uint64_t kStoreGapsForMs = 3'600'000;
-constexpr std::uint64_t kGapTimeStepMs = 60'000;  // the runner's figure wavers, and each change is a write
-
 // The far side may have worded it. Cuts between UTF-8 sequences.
 void cut_link_text(std::string& text, std::size_t most) {
     if (text.size() <= most) return;
@@ -22,28 +19,12 @@ void limit_link_stall(std::optional<LinkStall>& stall, std::size_t message_bytes
     cut_link_text(stall->message, message_bytes);
 }
 
-// A runner cannot find some gaps again, such as that of a lost session, so the last gaps are stored as the marks of no
-// topic.
-SentOffsets::Key gap_count_key(std::uint64_t link) { return {link, {TopicId{}, PartitionIndex{0}}}; }
-SentOffsets::Key gap_time_key(std::uint64_t link) { return {link, {TopicId{}, PartitionIndex{1}}}; }
-
-// Doubted records must not outlast the doubt, and the time may be theirs.
-LinkGaps certain_gaps(const LinkStatus& status) { return status.doubted_records == 0 ? status.gaps : LinkGaps{}; }
-
 }  // namespace
 
 void LinkStatuses::update(Now now, LinkStatus status, bool has_topics) {
     const auto has_id = [&](const StoredLink& each) { return each.definition.id == status.id; };
     if (std::ranges::none_of(directory_.all(), has_id)) return;
-    const std::size_t links_before = known_.size();
     Known& known = known_[status.id];
-    if (known_.size() != links_before) {
-        std::map<SentOffsets::Key, Offset> stored = stored_.all();
-        known.summary.gaps = {stored[gap_count_key(status.id)].value, stored[gap_time_key(status.id)].value};
-    }
-    const auto earlier = certain_gaps(known.summary);
-    if (earlier.last_ms > status.gaps.last_ms + kGapTimeStepMs && now.wall_ms < earlier.last_ms + kStoreGapsForMs)
-        status.gaps = earlier;
     if (known.summary.state != LinkState::stalled) known.stalled_ms = now.monotonic_ms;
     std::vector<LinkTopicStatus> topics = std::exchange(status.topics, {});
     limit_link_stall(status.stall, limits::kMaxLinkMessageBytes);
@@ -58,8 +39,7 @@ void LinkStatuses::update(Now now, LinkStatus status, bool has_topics) {
             known.sent[{topic.topic_id, each.partition}] = each.sent;
     }
     known.topics = std::move(topics);
-    if (stored_.may_store(now) || certain_gaps(known.summary).last_ms > earlier.last_ms + kGapTimeStepMs)
-        store_sent(now);
+    if (stored_.may_store(now)) store_sent(now);
 }
 
 void LinkStatuses::store_sent(Now now) {
@@ -71,25 +51,13 @@ void LinkStatuses::store_sent(Now now) {
         if (known == known_.end()) continue;
         for (const auto& [partition, offset] : known->second.sent) sent[{known->first, partition}] = offset;
     }
-    std::erase_if(sent, [&](const auto& each) {
-        const std::uint64_t link = each.first.first;
-        const auto has_id = [link](const StoredLink& stored) { return stored.definition.id == link; };
-        return each.first.second.topic == TopicId{} ? std::ranges::none_of(directory_.all(), has_id)
-                                                    : std::ranges::count(holding, link) == 0;
-    });
-    for (const auto& [link, known] : known_) {
-        const auto [records, last_ms] = certain_gaps(known.summary);
-        if (records == 0 || now.wall_ms >= last_ms + kStoreGapsForMs) continue;
-        sent[gap_count_key(link)] = Offset{records};
-        sent[gap_time_key(link)] = Offset{last_ms - last_ms % kGapTimeStepMs};
-    }
+    std::erase_if(sent, [&](const auto& each) { return std::ranges::count(holding, each.first.first) == 0; });
     stored_.store(now, sent);
 }
 
 void LinkStatuses::on_new_runner() {
     for (auto& [id, known] : known_) {
-        const auto gaps = certain_gaps(std::exchange(known.summary, {}));
-        known.summary.gaps = gaps;
+        known.summary = {};
         known.topics.clear();
     }
 }

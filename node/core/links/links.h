@@ -21,14 +21,15 @@ class Links final : public Part, public ProblemSource {
   public:
     Links(const CoreContext& context, Responder& responder, WriteQueue& writes, Cluster& cluster,
           const VoterManager& voters, const UserDirectory& users, Forwarder& forwarder, SentOffsets& sent,
-          OwnRequests& requests)
+          OwnRequests& requests, Losses& losses)
         : catalogue_(context.catalogue),
           keyring_(context.options.security),
           directory_(context.lifecycle, cluster),
           proposer_(context.options, responder, writes, cluster, users, keyring_, directory_, context.remarks),
           edits_(context, requests, responder, writes, cluster, voters, keyring_, proposer_),
           statuses_(directory_, sent),
-          assignment_(context.options, context.lifecycle, cluster, keyring_, directory_, statuses_, context.remarks),
+          assignment_(context.options, context.lifecycle, cluster, keyring_, directory_, statuses_, losses,
+                      context.remarks),
           survey_(context.options, context.lifecycle, responder, cluster, forwarder, directory_, statuses_,
                   assignment_),
           deletions_(context.catalogue, cluster, responder, requests, directory_) {}

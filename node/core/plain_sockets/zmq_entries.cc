@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "node/core/base/health_text.h"
+#include "schema/util/closest_name.h"
 #include "schema/util/printable.h"
 
 namespace sedge::node {
@@ -57,6 +58,26 @@ std::uint64_t ZmqEntries::next_tick_ms() const {
 }
 
 // A node that was stopped on purpose is no problem by itself.
+std::vector<std::string> ZmqEntries::groups_reading(std::string_view topic) const {
+    std::vector<std::string> groups;
+    for (const StoredEntry& each : value_.entries) {
+        const ZmqDefinition& entry = each.definition;
+        const auto value_of = [&entry](std::string_view key) {
+            const auto found = std::ranges::find(entry.config, key, &ZmqSetting::key);
+            return found == entry.config.end() ? std::string() : folded_name(found->value);
+        };
+        if (entry.input || entry.topic != topic || value_of("start") == "end" || value_of("start") == "latest")
+            continue;
+        const auto group = std::ranges::find(entry.config, "group", &ZmqSetting::key);
+        if (group != entry.config.end()) {
+            groups.push_back(group->value);
+        } else if (entry.socket != "pub") {
+            groups.push_back(std::string(kEntryGroupPrefix) + entry.name);
+        }
+    }
+    return groups;
+}
+
 void ZmqEntries::add_problems(Now now, std::vector<HealthProblem>& all) const {
     for (const StoredEntry& each : value_.entries) {
         const std::vector<std::string>& nodes = each.definition.nodes;

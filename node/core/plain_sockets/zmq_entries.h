@@ -28,6 +28,9 @@ class ZmqEntries final : public Part, public ProblemSource, public ZmqBoard {
     void on_register(Now now, ByteView value);
     void on_tick(Now now) override;
     std::uint64_t next_tick_ms() const override;
+    // The groups of the stored outputs that begin at this topic's start.
+    std::vector<std::string> groups_reading(std::string_view topic) const;
+
     // zmq_no_node
     void add_problems(Now now, std::vector<HealthProblem>& all) const override;
 

@@ -36,7 +36,7 @@ std::string silence_text(const SiteInfo& site) {
 
 Sites::Sites(const CoreContext& context, Responder& responder, WriteQueue& writes, Cluster& cluster,
              const VoterManager& voters, const UserDirectory& users, Forwarder& forwarder, OwnRequests& requests,
-             LimitListener& limits)
+             LimitListener& limits, Losses& losses)
     : options_(context.options),
       lifecycle_(context.lifecycle),
       responder_(responder),
@@ -44,6 +44,7 @@ Sites::Sites(const CoreContext& context, Responder& responder, WriteQueue& write
       cluster_(cluster),
       users_(users),
       limits_(limits),
+      losses_(losses),
       keeper_(context.lifecycle, cluster, writes, forwarder, table_),
       editor_(responder, cluster, voters, {}, "sites"),
       connections_(requests, [this](Now now, const ConnectionId& from, std::string_view mesh_id) {
@@ -112,7 +113,22 @@ void Sites::on_request(Now now, const ConnectionId& from, std::uint64_t correlat
         std::min(report->complete_until_ms, now.wall_ms - std::min(now.wall_ms, request.complete_age_ms));
     if (!table_.take_report(now, *name, std::move(report).value()))
         return responder_.reject(from, correlation_id, {ErrorCode::busy, "a site may report four times a second"});
+    if (request.lost_records != 0) note_losses(now, *name, request);
     responder_.respond(from, correlation_id, ReportSiteResponse{now.wall_ms});
+}
+
+// The hub acknowledges these for itself, since nobody may be at the site.
+void Sites::note_losses(Now now, const std::string& site, const ReportSiteRequest& request) {
+    std::vector<std::string> kinds = request.report.problems;
+    std::erase_if(kinds, [](const std::string& kind) { return !is_loss({kind, {}, {}}); });
+    losses_.report(now, {{.kind = HealthKind("site_loss"),
+                          .subject = site,
+                          .reason = "reported",
+                          .message = "the site reports " + (kinds.empty() ? "losses" : listed(kinds)) +
+                                     "; `sedge loss list` at the site says more"},
+                         loss_source(site + '\0' + request.report.mesh_id, {}),
+                         0,
+                         request.lost_records});
 }
 
 // --- From operators ---

@@ -11,6 +11,7 @@
 #include "node/core/base/limit_listener.h"
 #include "node/core/base/metric.h"
 #include "node/core/cluster/register_editor.h"
+#include "node/core/losses/losses.h"
 #include "node/core/sites/site_connections.h"
 #include "node/core/sites/site_keeper.h"
 
@@ -20,7 +21,7 @@ class Sites final : public Part, public ProblemSource {
   public:
     Sites(const CoreContext& context, Responder& responder, WriteQueue& writes, Cluster& cluster,
           const VoterManager& voters, const UserDirectory& users, Forwarder& forwarder, OwnRequests& requests,
-          LimitListener& limits);
+          LimitListener& limits, Losses& losses);
 
     void on_start(const Startup& startup) override { load(startup.now); }
     // Again after a forced quorum.
@@ -52,6 +53,7 @@ class Sites final : public Part, public ProblemSource {
     void hear(Now now, const ConnectionId& from, const RequestBody& request);
     // The sender is a site. Returns its name.
     Result<std::string> introduce(Now now, const ConnectionId& from, std::string_view mesh_id);
+    void note_losses(Now now, const std::string& site, const ReportSiteRequest& request);
     std::vector<std::string> warnings_for(Now now, const SiteExpectation& expectation) const;
     void edit(Now now, const ConnectionId& from, std::uint64_t correlation_id, const std::string& name,
               std::function<Status(SiteShard&)> change, std::function<void(Now, SitesResponse&)> complete);
@@ -63,6 +65,7 @@ class Sites final : public Part, public ProblemSource {
     Cluster& cluster_;
     const UserDirectory& users_;
     LimitListener& limits_;
+    Losses& losses_;
     SiteTable table_;
     SiteKeeper keeper_;
     RegisterEditor editor_;

@@ -90,10 +90,17 @@ void StartupFencing::on_topic_learned(Now now) {
 // Before its admission the node does not know what disk it has.
 bool StartupFencing::may_inherit_partitions() const {
     if (lifecycle_.knows_all_topics()) return false;
-    const auto is_predecessor = [this](const Member& each) {
+    return !lifecycle_.may_replicate() || stale_ || has_predecessor();
+}
+
+bool StartupFencing::has_replaced_disk() const {
+    return (stale_ && !stale_->keeps_logs) || (options_.starts == 1 && has_predecessor());
+}
+
+bool StartupFencing::has_predecessor() const {
+    return std::ranges::any_of(cluster_.members(), [this](const Member& each) {
         return each.facts.name == options_.node_name && each.id != options_.node_id;
-    };
-    return !lifecycle_.may_replicate() || stale_ || std::ranges::any_of(cluster_.members(), is_predecessor);
+    });
 }
 
 // --- Checking with the peers ---

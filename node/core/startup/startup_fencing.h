@@ -57,6 +57,8 @@ class StartupFencing final : public DiskMarkSource, public Part, public ProblemS
     void on_topic_learned(Now now);
     // True while the peers may report partitions that another disk has kept under this node's name.
     bool may_inherit_partitions() const;
+    // True if this incarnation has begun on an older disk, or on an empty one under a known name.
+    bool has_replaced_disk() const;
 
     DiskMark reported_disk_mark() const override;
     // True if this node is still checking with its peers, and this one has not responded.
@@ -65,6 +67,8 @@ class StartupFencing final : public DiskMarkSource, public Part, public ProblemS
 
   private:
     using Stage = Lifecycle::Stage;
+
+    bool has_predecessor() const;
 
     // What fencing has found out about a disk that is older than the mesh knows it, or that has lost votes.
     struct StaleDisk {

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "node/core/base/health_kinds.h"
+#include "node/core/log/topic/topic_defaults.h"
 #include "node/core/log/transactions/open_records.h"
 #include "schema/topics/mqtt_topics.h"
 
@@ -40,7 +41,8 @@ void RetentionEnforcer::expire_records(Now now) {
                 retained_from(*topic, *partition, policy, now.wall_ms, running_ms) > expired)
                 topic_awaiting_clock_ = name;
             if (expired <= partition->start) continue;
-            const Offset start = start_sparing_transactions(*partition, expired);
+            const Offset start =
+                start_sparing_transactions(*partition, sparing_readers(now, *topic, *partition, policy, expired));
             if (start <= partition->start) continue;
             assert(start <= partition->high_watermark);
             if (++moves > kMaxStartMoves) {
@@ -54,6 +56,23 @@ void RetentionEnforcer::expire_records(Now now) {
         }
     }
     clock_.set_ages_by_running_time(now, !confirmed_ms && has_ageing_records);
+}
+
+// A limit that was set on the topic waits for no reader. The start stays at the beginning of a piece, and so of a
+// batch.
+Offset RetentionEnforcer::sparing_readers(Now now, const Topic& topic, const Partition& partition,
+                                          const RetentionPolicy& policy, Offset expired) {
+    if (readers_ == nullptr || !automatic_of(topic.description, options_).retention) return expired;
+    const Offset too_large = retained_from(topic, partition, {std::nullopt, policy.max_bytes}, std::nullopt, 0);
+    if (too_large >= expired) return expired;
+    const Offset cleared =
+        readers_->clear(now, topic, partition, ReaderHolds::Purpose::retention, expired, false).below;
+    if (cleared == expired) return expired;
+    Offset start = too_large;
+    for (const RetentionLog::Piece& piece : partition.retention.pieces()) {
+        if (piece.base <= cleared) start = std::max(start, piece.base);
+    }
+    return start;
 }
 
 Offset RetentionEnforcer::retained_from(const Topic& topic, const Partition& partition, const RetentionPolicy& policy,

@@ -24,7 +24,10 @@ class RetentionEnforcer final : public Part, public ProblemSource {
                       LogAppender& appender)
         : options_(options), catalogue_(catalogue), writes_(writes), clock_(clock), appender_(appender) {}
 
-    void connect(const LogHolds& holds) { holds_ = &holds; }
+    void connect(const LogHolds& holds, ReaderHolds& readers) {
+        holds_ = &holds;
+        readers_ = &readers;
+    }
     void on_start(const Startup& startup) override {
         next_check_ms_ = startup.now.monotonic_ms + options_.retention_check_interval_ms;
     }
@@ -36,6 +39,8 @@ class RetentionEnforcer final : public Part, public ProblemSource {
 
   private:
     void expire_records(Now now);
+    Offset sparing_readers(Now now, const Topic& topic, const Partition& partition, const RetentionPolicy& policy,
+                           Offset expired);
     Offset retained_from(const Topic& topic, const Partition& partition, const RetentionPolicy& policy,
                          std::optional<std::uint64_t> wall_ms, std::uint64_t running_ms) const;
 
@@ -45,6 +50,7 @@ class RetentionEnforcer final : public Part, public ProblemSource {
     RecordClock& clock_;
     LogAppender& appender_;
     const LogHolds* holds_ = nullptr;
+    ReaderHolds* readers_ = nullptr;
 
     std::uint64_t next_check_ms_ = 0;
     std::string topic_awaiting_clock_;  // has records that would have expired if the wall clock were trusted

@@ -2,16 +2,22 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 #include "node/core/base/health_text.h"
+#include "node/core/log/retention/expired_records.h"
 #include "node/core/log/transactions/open_records.h"
 #include "node/core/replication/moves/incoming_copy.h"
 #include "node/core/topics/internal_topics.h"
+#include "schema/util/next_multiple.h"
 #include "schema/util/quantity.h"
 
 namespace sedge::node {
 namespace {
 
+// From this share of the budget or the file system on, expired records go although a reader waits for them.
+constexpr std::uint64_t kNeededFromPercent = 80;
+constexpr std::uint64_t kLookAtSpaceMs = 1'000, kFreeFilesMs = 5'000;
 constexpr std::uint64_t kRetrySpaceMs = 100;
 // Clients wait meanwhile, so this is well below their time-outs.
 constexpr std::uint64_t kWaitForSpaceMs = 5'000;
@@ -29,16 +35,20 @@ constexpr std::size_t kMaxWaitingCopyProblems = 10;
 
 }  // namespace
 
-SpaceReclaimer::SpaceReclaimer(const CoreContext& context, WriteQueue& writes, LogAppender& appender)
+SpaceReclaimer::SpaceReclaimer(const CoreContext& context, WriteQueue& writes, const RecordClock& clock,
+                               LogAppender& appender)
     : options_(context.options),
       lifecycle_(context.lifecycle),
       catalogue_(context.catalogue),
       writes_(writes),
+      clock_(clock),
       appender_(appender),
       remarks_(context.remarks) {}
 
 void SpaceReclaimer::on_tick(Now now) {
+    drop_expired(now);
     make_space(now);
+    writes_.set_dropping(now.monotonic_ms < std::max(give_up_ms_, expects_space_ms_));
     log_drops(now);
     roll_after_purge(now);
     roll_for_journal(now);
@@ -47,9 +57,58 @@ void SpaceReclaimer::on_tick(Now now) {
 std::uint64_t SpaceReclaimer::next_tick_ms() const {
     if (lacks_space() != was_short_ || (was_short_ && writes_.segment().room().oldest != seen_oldest_)) return 0;
     if (is_asked_to_roll() != asked_roll_ms_.has_value()) return 0;
-    return std::min({was_short_ ? next_try_ms_ : UINT64_MAX, must_roll_ ? next_roll_ms_ : UINT64_MAX,
+    if (expects_space_ms_ != 0 &&
+        (writes_.counters().rolls != seen_rolls_ || writes_.segment().lacks_space() != was_full_))
+        return 0;
+    return std::min({expects_space_ms_ != 0 && needs_disk_ ? next_look_ms_ : UINT64_MAX,
+                     was_short_ ? next_try_ms_ : UINT64_MAX, must_roll_ ? next_roll_ms_ : UINT64_MAX,
                      dropped_records_ > logged_records_ ? next_log_ms_ : UINT64_MAX,
                      asked_roll_ms_.value_or(UINT64_MAX)});
+}
+
+// --- Dropping expired records ---
+
+std::uint64_t SpaceReclaimer::excess_bytes(Now now) {
+    const std::int64_t in_budget = budget_left(kNeededFromPercent, options_, catalogue_);
+    const std::int64_t in_file_system = file_system_left(kNeededFromPercent, file_system_);
+    needs_disk_ = was_full_ || in_budget < 0 || in_file_system < 0;
+    const std::int64_t left = std::min(in_budget, now.monotonic_ms < freed_by_ms_ ? 0 : in_file_system);
+    return std::max(left < 0 ? static_cast<std::uint64_t>(-left) : 0, was_full_ ? options_.segment_bytes : 0);
+}
+
+// It looks whenever another part is due. While there are such records it also looks at each new segment, so that a fast
+// writer cannot overtake it.
+void SpaceReclaimer::drop_expired(Now now) {
+    const bool has_rolled = std::exchange(seen_rolls_, writes_.counters().rolls) != seen_rolls_;
+    const bool has_become_full = !std::exchange(was_full_, writes_.segment().lacks_space()) && was_full_;
+    if (now.monotonic_ms < next_look_ms_ && !has_rolled && !has_become_full) return;
+    next_look_ms_ = next_multiple(now.monotonic_ms, kLookAtSpaceMs);
+    if (now.monotonic_ms >= expects_space_ms_ || expects_space_ms_ == UINT64_MAX) expects_space_ms_ = 0;
+    const std::uint64_t excess = excess_bytes(now);
+    // Startup fencing may still replace the logs.
+    if (!lifecycle_.may_replicate()) return;
+    const auto wall_ms = clock_.is_wall_confirmed(now) ? std::optional(now.wall_ms) : std::nullopt;
+    const std::vector<LogPrefix> expired = oldest_expired(options_, catalogue_, *holds_, wall_ms,
+                                                          clock_.running_ms(now), std::max<std::uint64_t>(excess, 1));
+    if (excess == 0 && !expired.empty()) expects_space_ms_ = UINT64_MAX;
+    if (excess == 0) return;
+    for (const LogPrefix& each : expired) {
+        Partition& partition = *catalogue_.find(each.partition);
+        const Offset before = partition.start;
+        if (!advance_start(now, partition, each.below)) continue;
+        expired_records_ += partition.start - before;
+        freed_by_ms_ = now.monotonic_ms + kFreeFilesMs;
+        expects_space_ms_ = now.monotonic_ms + kWaitForSpaceMs;
+    }
+}
+
+bool SpaceReclaimer::advance_start(Now now, Partition& partition, Offset below) {
+    const Offset start = start_sparing_transactions(partition, std::min(below, partition.high_watermark));
+    if (start <= partition.start || !writes_.ensure_capacity(now, kEmptyEntryBytes, RoomFor::deletion).ok())
+        return false;
+    appender_.flush(now, partition);
+    appender_.move_log_start(partition, start);
+    return true;
 }
 
 // --- Dropping the oldest records ---
@@ -66,7 +125,6 @@ void SpaceReclaimer::make_space(Now now) {
         if (was_short_ && !waits_for_copies(now) && seen_oldest_ && lifecycle_.may_replicate())
             drop(now, *seen_oldest_);
     }
-    writes_.set_dropping(now.monotonic_ms < give_up_ms_);
 }
 
 // The journal learns of a discarded copy only after the write that discards it.
@@ -94,12 +152,9 @@ void SpaceReclaimer::drop(Now now, const std::vector<LogPrefix>& oldest) {
         const TopicDescription& description = catalogue_.find(each.partition.topic)->description;
         const std::string& topic = description.name;
         if (is_internal_topic(topic) || !description.config.deletes) continue;
-        const Offset start = start_sparing_transactions(*partition, std::min(each.below, partition->high_watermark));
-        if (start <= partition->start) continue;
-        if (!writes_.ensure_capacity(now, kEmptyEntryBytes, RoomFor::deletion).ok()) break;
-        dropped_records_ += start - partition->start;
-        appender_.flush(now, *partition);
-        appender_.move_log_start(*partition, start);
+        const Offset before = partition->start;
+        if (!advance_start(now, *partition, each.below)) continue;
+        dropped_records_ += partition->start - before;
         topics.insert(topic);
     }
     if (topics.empty()) return;

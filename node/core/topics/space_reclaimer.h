@@ -1,5 +1,6 @@
-// Gives disk space back ahead of retention (docs/design/disk.md): drops the oldest records when the disk is full, if
-// the operator has chosen that, and ends the open segment after a purge or when a full journal asks for that.
+// Gives disk space back ahead of retention (docs/design/disk.md): drops expired records that wait for a reader once the
+// disk is needed, drops the oldest records when it is full if the operator has chosen that, and ends the open segment
+// after a purge or when a full journal asks for that.
 //
 // Invariants: only committed records are dropped, only those that the journal names, and never those of an internal
 // topic or of one with cleanup=compact. A node drops from its own logs, whether it leads or follows them. Followers
@@ -18,12 +19,21 @@
 #include "node/core/base/metric.h"
 #include "node/core/base/part.h"
 #include "node/core/log/log_appender.h"
+#include "node/core/log/retention/disk_use.h"
+#include "node/core/log/retention/log_holds.h"
+#include "node/core/log/retention/record_clock.h"
 
 namespace sedge::node {
 
 class SpaceReclaimer final : public Part, public ProblemSource {
   public:
-    SpaceReclaimer(const CoreContext& context, WriteQueue& writes, LogAppender& appender);
+    SpaceReclaimer(const CoreContext& context, WriteQueue& writes, const RecordClock& clock, LogAppender& appender);
+    // Required before the first tick.
+    void connect(const LogHolds& holds) { holds_ = &holds; }
+
+    void on_file_system(FileSystemSpace space) { file_system_ = space; }
+    // As of the last look. Then readers keep no expired record or tombstone on this node.
+    bool needs_disk() const { return needs_disk_; }
 
     // Records were purged. Their files can go only once a newer segment has begun.
     void on_purged(Now now);
@@ -32,6 +42,7 @@ class SpaceReclaimer final : public Part, public ProblemSource {
 
     void add_problems(Now now, std::vector<HealthProblem>& all) const override;
     void add_metrics(std::vector<Metric>& out) const;
+    std::uint64_t expired_records() const { return expired_records_; }
 
   private:
     // The latest drop.
@@ -41,6 +52,9 @@ class SpaceReclaimer final : public Part, public ProblemSource {
     };
 
     bool lacks_space() const { return options_.drops_oldest_when_full && writes_.segment().needs_space_soon(); }
+    std::uint64_t excess_bytes(Now now);
+    void drop_expired(Now now);
+    bool advance_start(Now now, Partition& partition, Offset below);
     void make_space(Now now);
     bool waits_for_copies(Now now) const;
     void drop(Now now, const std::vector<LogPrefix>& oldest);
@@ -55,8 +69,18 @@ class SpaceReclaimer final : public Part, public ProblemSource {
     const Lifecycle& lifecycle_;
     Catalogue& catalogue_;
     WriteQueue& writes_;
+    const RecordClock& clock_;
     LogAppender& appender_;
     std::vector<Remark>& remarks_;
+    const LogHolds* holds_ = nullptr;
+
+    std::optional<FileSystemSpace> file_system_;
+    bool needs_disk_ = false;
+    bool was_full_ = false;  // the journal lacked space at the last look
+    std::uint64_t seen_rolls_ = 0, expired_records_ = 0;
+    std::uint64_t next_look_ms_ = 0;
+    std::uint64_t freed_by_ms_ = 0;       // the file system shows the last drop of expired records by then
+    std::uint64_t expects_space_ms_ = 0;  // until then, expired records make way for writers
 
     std::shared_ptr<const std::vector<LogPrefix>> seen_oldest_;
     bool was_short_ = false;  // lacks_space() at the last tick

@@ -128,6 +128,7 @@ void KeyChange::send(const KeyWrite& plan, RequestChannel::Handler handler) {
     request.partition = plan.partition;
     request.condition = plan.condition;
     request.min_offset = plan.min_offset;
+    request.is_put = value_.has_value();
     const std::optional<ByteView> value = value_ ? std::optional(as_bytes(*value_)) : std::nullopt;
     if (value && value->size() > kMaxPlainValueBytes) {
         BatchBuilder batch;

@@ -34,7 +34,7 @@ std::vector<const Route*> all_routes() {
     std::vector<const Route*> routes;
     for (const auto part : {cluster_routes(), topic_routes(), consume_routes(), produce_routes(), key_routes(),
                             key_list_routes(), group_routes(), transaction_routes(), link_routes(), mqtt_routes(),
-                            plain_socket_routes(), site_routes(), user_routes()}) {
+                            plain_socket_routes(), site_routes(), loss_routes(), user_routes()}) {
         for (const Route& route : part) routes.push_back(&route);
     }
     return routes;

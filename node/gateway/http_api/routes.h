@@ -39,6 +39,7 @@ std::span<const Route> link_routes();
 std::span<const Route> mqtt_routes();
 std::span<const Route> plain_socket_routes();
 std::span<const Route> site_routes();
+std::span<const Route> loss_routes();
 std::span<const Route> user_routes();
 
 std::vector<const Route*> all_routes();

@@ -110,7 +110,8 @@ void DeletedSources::poll(Moment& moment, bool is_connected) {
         return remembered(id) == nullptr &&
                (deleted.was_remembered || moment.has_reached(deleted.since_ms + kReportDeletedForMs));
     });
-    if (is_connected || route_.is_pull()) ask_receiver(moment);
+    can_ask_ = is_connected || route_.is_pull();
+    if (can_ask_) ask_receiver(moment);
     take_notes(moment);
 }
 
@@ -174,6 +175,20 @@ void DeletedSources::take_notes(Moment& moment) {
         if (is_counted(deleted, now_ms) && (deleted.was_remembered || unsent != 0)) note(id, deleted.name, unsent);
     }
     if (!news.deleted.empty()) notes_.note(moment, std::move(news));
+}
+
+void DeletedSources::add_losses(std::uint64_t now_ms, std::vector<LossReport>& losses) const {
+    for (const auto& [id, deleted] : deleted_) {
+        const std::uint64_t records = unsent_records(deleted, now_ms);
+        const bool is_certain = is_counted(deleted, now_ms);
+        if (records == 0 || (!is_certain && (can_ask_ || now_ms < ends_due_ms(deleted)))) continue;
+        Loss loss =
+            link_loss(route_.link, deleted.name, "deleted",
+                      is_certain ? "the topic was deleted before the link had copied them"
+                                 : "the topic was deleted while the link could not tell whether it had copied them");
+        if (deleted.lacks_end && route_.is_pull()) loss.message += ". Its end is unknown, so the number is a guess";
+        losses.push_back({std::move(loss), loss_source(route_.link.name + '\0' + to_string(id), {}), 0, records});
+    }
 }
 
 void DeletedSources::add_to(LinkStatus& status, std::uint64_t now_ms, std::uint64_t wall_ms) const {

@@ -29,6 +29,8 @@ class DeletedSources {
     void poll(Moment& moment, bool is_connected);
     void on_disconnect() { question_.cancel(); }
     void add_to(LinkStatus& status, std::uint64_t now_ms, std::uint64_t wall_ms) const;
+    // A count in doubt is reported only while the receiver cannot be asked.
+    void add_losses(std::uint64_t now_ms, std::vector<LossReport>& losses) const;
 
   private:
     struct Log {
@@ -65,6 +67,7 @@ class DeletedSources {
     RequestChannel::Call question_;
     Trouble question_trouble_;
     LinkNotes notes_;
+    bool can_ask_ = false;
 };
 
 }  // namespace sedge::gateway::link

@@ -30,6 +30,7 @@ void Flow::on_disconnect() {
     reader_.cancel_all();
     writer_.cancel_all();
     deleted_.on_disconnect();
+    positions_.on_disconnect();
     for (auto& [name, topic] : topics_) topic.on_disconnect();
     backlog_priority_.reset();
 }
@@ -37,6 +38,7 @@ void Flow::on_disconnect() {
 void Flow::forget_topics() {
     copies_.clear();
     topics_.clear();
+    positions_.forget();
     has_surveyed_ = false;
     survey_.hurry();
 }
@@ -148,6 +150,7 @@ std::size_t Flow::partition_count() const {
 
 void Flow::copy(Moment& moment, std::optional<std::uint32_t> rival_priority) {
     pacer_.set_outranked(rival_priority && rival_priority > find_backlog_priority(moment));
+    if (route_.source.side == Side::far) positions_.poll(moment, copies_);
     writer_.poll(moment, copies_);
     reader_.poll(moment, copies_, find_backlog_priority(moment).value_or(0));
     // A link that waits for its rate limit leaves the line to the others.
@@ -213,6 +216,19 @@ std::optional<std::vector<CopiedRange>> Flow::starts() const {
 bool Flow::is_caught_up() const {
     return !is_starting() &&
            std::ranges::all_of(topics_, [](const auto& entry) { return entry.second.is_caught_up(); });
+}
+
+void Flow::add_losses(std::uint64_t now_ms, std::vector<LossReport>& losses) const {
+    for (const auto& copy : copies_) {
+        const std::uint64_t missed = copy->missed_records();
+        if (missed == 0) continue;
+        const std::uint64_t tag = source_tag(copy->pair().source_id, copy->index());
+        losses.push_back({link_loss(route_.link, copy->pair().source, "removed",
+                                    "the source has dropped them before the link could copy them, by retention, "
+                                    "compaction, a purge or a full disk"),
+                          loss_source(route_.link.name, {tag, route_.is_pull() ? 1U : 0U}), 0, missed});
+    }
+    deleted_.add_losses(now_ms, losses);
 }
 
 void Flow::add_to(LinkStatus& status, std::uint64_t now_ms, std::uint64_t wall_ms) const {

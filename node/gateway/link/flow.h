@@ -9,6 +9,7 @@
 
 #include "node/gateway/link/deleted_sources.h"
 #include "node/gateway/link/receiver_writer.h"
+#include "node/gateway/link/reports/pull_positions.h"
 #include "node/gateway/link/source_reader.h"
 #include "node/gateway/link/topic_copy.h"
 #include "node/gateway/link/topic_survey.h"
@@ -67,6 +68,7 @@ class Flow {
     // See LinkMemory. nullopt until all are known, and if there are too many.
     std::optional<std::vector<CopiedRange>> starts() const;
     void add_to(LinkStatus& status, std::uint64_t now_ms, std::uint64_t wall_ms) const;
+    void add_losses(std::uint64_t now_ms, std::vector<LossReport>& losses) const;
 
   private:
     void forget_hidden_topics();
@@ -81,6 +83,7 @@ class Flow {
     bool has_surveyed_ = false;
     bool was_away_ = false;  // from the far source, since the last survey
     DeletedSources deleted_{route_};
+    PullPositions positions_{route_};
     std::map<std::string, TopicCopy> topics_;
     std::map<std::string, LinkStall> left_out_;  // topics that are missing in topics_, or lack new partitions there
     PartitionCopies copies_;                     // of all topics

@@ -275,6 +275,19 @@ LinkStatus Link::status(std::uint64_t now_ms, std::uint64_t wall_ms) const {
     return status;
 }
 
+void Link::take_losses(std::uint64_t now_ms, std::vector<LossReport>& losses) {
+    for (const std::optional<Flow>& flow : flows_)
+        if (flow) flow->add_losses(now_ms, losses);
+    LinkStatus far;
+    if (system_) system_->add_to(far, now_ms);
+    if (std::exchange(taken_far_gaps_, far.gaps.records) >= far.gaps.records) return;
+    Loss loss =
+        link_loss(definition_, {}, "far_side",
+                  "the far side has lost the link's session or its records, or has sent what this mesh cannot store");
+    loss.is_uncounted = true;
+    losses.push_back({std::move(loss)});
+}
+
 LinkState Link::state(const LinkStatus& status) const {
     const auto any_flow = [this](auto predicate) {
         return std::ranges::any_of(flows_, [&](const auto& flow) { return flow && predicate(*flow); });

@@ -38,6 +38,7 @@ class Link {
     Backlogs backlogs() const;
     std::uint64_t buffered_bytes() const;
     LinkStatus status(std::uint64_t now_ms, std::uint64_t wall_ms) const;
+    void take_losses(std::uint64_t now_ms, std::vector<LossReport>& losses);
 
   private:
     struct Sample {
@@ -66,6 +67,7 @@ class Link {
     TopicWatch local_watch_{definition_, tuning_, local_}, far_watch_{definition_, tuning_, far_};
     RequestChannel::Call hello_;
     Trouble hello_trouble_;
+    std::uint64_t taken_far_gaps_ = 0;
     bool is_connected_ = false, is_resumed_ = false;
     std::array<std::optional<Flow>, 2> flows_;  // push, pull
     LinkNotes notes_{definition_, tuning_, local_.channel};

@@ -41,6 +41,12 @@ std::uint64_t LinkRunner::poll(std::uint64_t now_ms) {
     return moment.next_ms();
 }
 
+std::vector<LossReport> LinkRunner::take_losses(std::uint64_t now_ms) {
+    std::vector<LossReport> losses;
+    for (const auto& link : links_) link->take_losses(now_ms, losses);
+    return losses;
+}
+
 std::uint64_t LinkRunner::buffered_bytes() const {
     std::uint64_t bytes = 0;
     for (const auto& link : links_) bytes += link->buffered_bytes();

@@ -14,6 +14,7 @@
 #include "node/gateway/link/link_tuning.h"
 #include "node/gateway/session/request_channel.h"
 #include "schema/links.h"
+#include "schema/util/loss_report.h"
 
 namespace sedge::gateway::link {
 
@@ -36,6 +37,8 @@ class LinkRunner {
 
     // One for each link, in the order of their ids. The cost grows with the number of partitions.
     std::vector<LinkStatus> status(std::uint64_t now_ms, std::uint64_t wall_ms) const;
+    // For the mesh's list of losses. Those with a source come again in each call.
+    std::vector<LossReport> take_losses(std::uint64_t now_ms);
     // Of the batches that are read and not sent yet.
     std::uint64_t buffered_bytes() const;
 

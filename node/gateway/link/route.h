@@ -12,6 +12,7 @@
 #include "node/gateway/session/retry.h"
 #include "schema/batch/piece_cutting.h"
 #include "schema/links.h"
+#include "schema/util/loss_report.h"
 
 namespace sedge::gateway::link {
 
@@ -32,6 +33,10 @@ inline std::uint64_t keep_alive_of(const LinkDefinition& link, const LinkTuning&
 // Whether a connection between the rounds would need a keep-alive.
 inline bool has_long_rounds(const LinkDefinition& link, const LinkTuning& tuning) {
     return link.every_ms >= keep_alive_of(link, tuning);
+}
+
+inline Loss link_loss(const LinkDefinition& link, std::string topic, std::string reason, std::string message) {
+    return {"link_gap", link.name, std::move(topic), "link '" + link.name + "'", std::move(reason), std::move(message)};
 }
 
 struct LinkRoute {

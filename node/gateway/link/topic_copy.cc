@@ -124,6 +124,7 @@ void TopicCopy::on_source(std::uint64_t now_ms, const TopicInfo& source) {
             setting->second.size() <= limits::kMaxConfigValueBytes)
             config_.push_back(*setting);
     }
+    retention_ = listed_setting(source, "retention").substr(0, limits::kMaxConfigValueBytes);
     const auto compacts = [](const auto& each) { return each.first == "cleanup" && each.second != "delete"; };
     pair_->is_source_compacted = std::ranges::any_of(source.config, compacts);
     PartitionHistory counts =
@@ -175,19 +176,26 @@ void TopicCopy::describe_target() {
         if (const auto* response = std::get_if<TopicResponse>(&reply.body))
             set_ancestors(pair_->target_ancestors, response->topic);
         if (reply.status().code == ErrorCode::unknown_topic && route_.receiver.side != Side::system)
-            return create_target();
+            return create_target(true);
         on_topic_reply(reply);
     });
 }
 
-void TopicCopy::create_target() {
+void TopicCopy::create_target(bool with_retention) {
     pair_->target_partitions = 0;
     set_ancestors(pair_->target_ancestors, {});
     CreateTopicRequest request{pair_->target, pair_->source_partitions, kDefaultReplicas, {}};
     for (const auto& [key, value] : config_) {
         if (key != kGrownFrom || !route_.receiver.is_release_0_2) request.config.emplace_back(key, value);
     }
-    pairing_.start(request, [this](const Reply& reply) { on_topic_reply(reply); });
+    // The target keeps its records for as long as the source does, or for its mesh's default if that is longer.
+    if (with_retention && !retention_.empty())
+        request.config.insert(request.config.end(), {{"retention", retention_}, {kAutomatic, "retention"}});
+    pairing_.start(request, [this, with_retention](const Reply& reply) {
+        // A node of release 0.4 does not know that key.
+        if (with_retention && reply.status().code == ErrorCode::invalid_config) return create_target(false);
+        on_topic_reply(reply);
+    });
 }
 
 void TopicCopy::on_topic_reply(const Reply& reply) {

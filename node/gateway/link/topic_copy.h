@@ -65,7 +65,7 @@ class TopicCopy {
     bool waits_for_records() const;
     bool may_pair(Moment& moment, std::uint64_t period_ms);
     void describe_target();
-    void create_target();
+    void create_target(bool with_retention);
     void on_target(const TopicInfo& target);
     void find_earlier_copy(std::uint32_t partition, std::uint32_t target_partitions);
     void adopt_target(std::uint32_t target_partitions);
@@ -85,6 +85,7 @@ class TopicCopy {
 
     std::uint32_t idle_looks_ = 0;
     std::string target_grown_from_, refused_grown_from_;
+    std::string retention_;  // of the source
     bool does_target_fit_ = false;
     std::uint32_t searched_partitions_ = 0;  // of the target, for cursors of partitions that the source lacks
     bool has_lost_growth_ = false;

@@ -135,6 +135,7 @@ void MqttBroker::restart() {
     parts_->host.close_all(Reason::server_unavailable);
     auto fresh = std::make_unique<MqttParts>(channel_, environment_, options_, old.random_number());
     fresh->services.context.counters = old.counters;
+    fresh->services.context.losses = std::move(old.losses);
     fresh->services.context.is_stopping = old.is_stopping;
     parts_ = std::move(fresh);
 }
@@ -151,6 +152,8 @@ bool MqttBroker::is_stopped() const {
 }
 
 std::uint64_t MqttBroker::unstored_bytes() const { return parts_->services.context.memory.queued_bytes; }
+
+std::vector<LossReport> MqttBroker::take_losses() { return std::exchange(parts_->services.context.losses, {}); }
 
 MqttCounters MqttBroker::counters() const { return parts_->counters(); }
 

@@ -12,6 +12,7 @@
 
 #include "node/gateway/mqtt/mqtt_environment.h"
 #include "node/gateway/session/request_channel.h"
+#include "schema/util/loss_report.h"
 
 namespace sedge::gateway::mqtt {
 
@@ -55,6 +56,8 @@ class MqttBroker {
     std::uint64_t unstored_bytes() const;
 
     MqttCounters counters() const;
+    // For the mesh's list of losses.
+    std::vector<LossReport> take_losses();
 
   private:
     void restart();

@@ -65,7 +65,7 @@ std::size_t max_peers_of(const std::vector<ZmqEntry>& entries) {
 // The name leaves out the host of a bound port, so that listening on another interface keeps the position.
 std::string group_of(const ZmqEntry& entry, std::string_view node_name) {
     if (!entry.group.empty()) return entry.group;
-    if (!entry.stored_name.empty()) return "zmq." + entry.stored_name;
+    if (!entry.stored_name.empty()) return std::string(kEntryGroupPrefix) + entry.stored_name;
     const ZmqEndpoint& endpoint = entry.endpoint;
     std::string place = std::to_string(endpoint.port);
     if (endpoint.is_ipc()) {

@@ -65,16 +65,35 @@ void EntryReport::note_drops(const gateway::BridgeStatus& fresh, const GateStati
         drop_cause_ = now.last_cause;
         dropping_until_ms_ = now_ms_ + kDroppingForMs;
     };
-    for (const auto kind :
-         {&Status::malformed, &Status::forbidden, &Status::oversized, &Status::overflowed, &Status::discontinuities})
-        note((bridge_.*kind).count, fresh.*kind);
+    // A sender that waits for replies learns of a refusal, and can act on it.
+    const bool loses_refused = entry_.is_input() && !entry_.has_requests();
+    const auto refuse = [&](const char* reason, std::uint64_t before, const gateway::Incidents& now) {
+        if (!loses_refused) return note(before, now);
+        if (now.count > before) note_loss(reason, now.last_cause, now.count - before);
+    };
+    refuse("malformed", bridge_.malformed.count, fresh.malformed);
+    refuse("forbidden", bridge_.forbidden.count, fresh.forbidden);
+    refuse("too_large", bridge_.oversized.count, fresh.oversized);
+    for (const auto kind : {&Status::overflowed, &Status::discontinuities}) note((bridge_.*kind).count, fresh.*kind);
     if (entry_.has_workers() || gate.cut_off == socket_.gate.cut_off) return;
-    const bool may_subscribe =
-        entry_.socket == gateway::SocketKind::pub && gate.last_cut_off_reason.ends_with("too large");
-    note(socket_.gate.cut_off,
-         {gate.cut_off, "it has disconnected " + gate.last_cut_off_address + ": " +
-                            std::string(may_subscribe ? "a subscriber may make 4,096 subscriptions of 512 bytes"
-                                                      : gate.last_cut_off_reason)});
+    const bool is_too_large = gate.last_cut_off_reason.ends_with("too large");
+    const bool may_subscribe = entry_.socket == gateway::SocketKind::pub && is_too_large;
+    const gateway::Incidents cut_off{
+        gate.cut_off, "it has disconnected " + gate.last_cut_off_address + ": " +
+                          std::string(may_subscribe ? "a subscriber may make 4,096 subscriptions of 512 bytes"
+                                                    : gate.last_cut_off_reason)};
+    is_too_large ? refuse("too_large", socket_.gate.cut_off, cut_off) : note(socket_.gate.cut_off, cut_off);
+}
+
+void EntryReport::note_loss(std::string reason, std::string message, std::uint64_t records) {
+    gather_loss(losses_, {HealthKind("zmq_dropping"),
+                          subject(),
+                          entry_.topic,
+                          {},
+                          std::move(reason),
+                          std::move(message),
+                          records,
+                          records == 0});
 }
 
 void EntryReport::lift_log_limits() {
@@ -129,7 +148,7 @@ void EntryReport::add_health(std::vector<HealthProblem>& problems, std::vector<H
     if (std::string cause = stuck_cause(); !cause.empty())
         problems.push_back({HealthKind("zmq_stuck"), subject(), std::move(cause)});
     if (recent_drops_ > 0) {
-        problems.push_back({HealthKind("zmq_dropping"), subject(),
+        problems.push_back({HealthKind("zmq_skipping"), subject(),
                             "the socket has dropped or skipped messages " + std::to_string(recent_drops_) +
                                 " time(s), last because: " + drop_cause_});
     }

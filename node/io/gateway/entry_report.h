@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "node/core/base/limit_table.h"
@@ -12,12 +13,13 @@
 #include "node/gateway/zmq_plain/bridge.h"
 #include "node/io/gateway/plain_socket.h"
 #include "node/io/os/limit_log.h"
+#include "schema/util/loss_report.h"
 
 namespace sedge::node {
 
 class EntryReport {
   public:
-    // How long health shows that messages were dropped.
+    // How long health shows that messages were skipped.
     static constexpr std::uint64_t kDroppingForMs = 3'600'000;
 
     // `entry` must outlive the report.
@@ -40,6 +42,9 @@ class EntryReport {
     // Without the node's name.
     ZmqSocketStatus status() const;
     std::string subject() const;
+    std::vector<LossReport> take_losses() { return std::exchange(losses_, {}); }
+    // The socket has taken messages that it cannot store. `records`: 0 if their number is unknown.
+    void note_loss(std::string reason, std::string message, std::uint64_t records);
 
   private:
     struct LoggedCount {
@@ -67,6 +72,7 @@ class EntryReport {
     LoggedCount malformed_, forbidden_, oversized_, overflowed_, stalled_peers_, discontinuities_, cut_off_,
         dead_letters_;
     LimitLog peer_limit_;
+    std::vector<LossReport> losses_;
     bool is_short_of_files_ = false;
 };
 

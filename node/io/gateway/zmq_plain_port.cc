@@ -128,8 +128,9 @@ bool ZmqPlainPort::close_stopped() {
             !entry.may_close(now_.monotonic_ms))
             return false;
         if (const std::string reason = entry.report_close(); !reason.empty())
-            note_loss(entry.config().stored_name,
-                      "the socket has closed with messages that may not be stored: " + reason);
+            entry.report().note_loss("closed", "the socket has closed with messages that may not be stored: " + reason,
+                                     0);
+        broker_->on_losses(now_, entry.report().take_losses());
         zap_watch_.reset();
         return true;
     });
@@ -234,9 +235,9 @@ void ZmqPlainPort::report(Now now) {
     follow_board();  // tries the failed entries again
 }
 
-void ZmqPlainPort::note_loss(const std::string& name, std::string message) {
-    if (losses_.size() < limits::kMaxStoredZmqEntries || losses_.contains(name))
-        losses_[name] = {std::move(message), now_.monotonic_ms + EntryReport::kDroppingForMs};
+void ZmqPlainPort::note_skip(const std::string& name, std::string message) {
+    if (skips_.size() < limits::kMaxStoredZmqEntries || skips_.contains(name))
+        skips_[name] = {std::move(message), now_.monotonic_ms + EntryReport::kDroppingForMs};
 }
 
 // PUB and SUB drop what is published while they are apart, and PUSH keeps sending to a connection that has died.
@@ -247,9 +248,9 @@ void ZmqPlainPort::note_takeover(const OpenEntry& entry) {
     if (assigned == board_->assigned().end() || assigned->former_runner.empty()) return;
     const std::string moved = "the entry has moved here from node '" + assigned->former_runner + "'";
     if (config.socket != gateway::SocketKind::pull) {
-        note_loss(config.stored_name, moved + ", and misses what was published in between");
+        note_skip(config.stored_name, moved + ", and misses what was published in between");
     } else if (assigned->follows_failure) {
-        note_loss(config.stored_name, moved +
+        note_skip(config.stored_name, moved +
                                           ", which has failed. Without ZMQ_HEARTBEAT_IVL, the PUSH socket may send "
                                           "every second message to that node for some minutes");
     }
@@ -262,6 +263,7 @@ void ZmqPlainPort::publish() {
         if (sockets.emplace_back(entry->describe(now_.monotonic_ms, options_.node_name)).sockets.front().peers > 0)
             note_takeover(*entry);
         entry->report().add_health(problems, notes);
+        broker_->on_losses(now_, entry->report().take_losses());
     }
     for (const ZmqEntryInfo& each : failed_) {
         sockets.push_back(each);
@@ -270,8 +272,8 @@ void ZmqPlainPort::publish() {
              each.sockets.front().cause +
                  ". The node keeps trying; `sedge zmq add --replace` changes the entry's address or nodes"});
     }
-    std::erase_if(losses_, [this](const auto& each) { return now_.monotonic_ms >= each.second.shown_until_ms; });
-    for (const auto& [name, loss] : losses_) problems.push_back({HealthKind("zmq_dropping"), name, loss.message});
+    std::erase_if(skips_, [this](const auto& each) { return now_.monotonic_ms >= each.second.shown_until_ms; });
+    for (const auto& [name, skip] : skips_) problems.push_back({HealthKind("zmq_skipping"), name, skip.message});
     broker_->on_problems(kHealthSource, std::move(problems));
     broker_->on_notes(kHealthSource, std::move(notes));
     board_->report(now_, std::move(sockets));

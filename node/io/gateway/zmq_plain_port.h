@@ -62,7 +62,7 @@ class ZmqPlainPort final : public ClientPort {
     bool is_drained() const override;
 
   private:
-    struct Loss {
+    struct Skip {
         std::string message;
         std::uint64_t shown_until_ms = 0;
     };
@@ -73,7 +73,7 @@ class ZmqPlainPort final : public ClientPort {
     void follow_board();
     bool close_stopped();
     void watch_zap();
-    void note_loss(const std::string& name, std::string message);
+    void note_skip(const std::string& name, std::string message);
     void note_takeover(const OpenEntry& entry);
     void publish();
 
@@ -85,7 +85,7 @@ class ZmqPlainPort final : public ClientPort {
     std::map<std::string, std::unique_ptr<OpenEntry>> entries_;  // by connection id, which is never reused
     std::optional<Poller::Watch> zap_watch_;  // the handler closes its descriptor with the last entry
     std::vector<ZmqEntryInfo> failed_;        // assigned, but not open
-    std::map<std::string, Loss> losses_;      // by the name of a stored entry
+    std::map<std::string, Skip> skips_;       // by the name of a stored entry
     Broker* broker_ = nullptr;
     ZmqBoard* board_ = nullptr;
     Now now_;

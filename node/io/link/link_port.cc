@@ -102,6 +102,7 @@ class LinkPort::Running final : private gateway::link::Dialer {
                 meter.monthly_bytes(now.monotonic_ms, status.wire_bytes, links_.at(status.id).definition.every_ms);
             board.report(now, std::move(status));
         }
+        board.report_losses(now, runner_.take_losses(now.monotonic_ms));
         reports_quickly_ = partitions <= kMostQuicklyReportedPartitions;
         if (std::exchange(reported_second_, now.monotonic_ms / kLinkReportMs) != now.monotonic_ms / kLinkReportMs)
             prompt_reports_left_ = kPromptReports;

@@ -19,6 +19,7 @@
 #include "node/io/net/listener.h"
 #include "node/io/net/socket_acceptor.h"
 #include "node/io/os/wall_clock.h"
+#include "schema/util/loss_report.h"
 
 namespace sedge::node {
 
@@ -55,6 +56,7 @@ class StreamListener {
     virtual void add_metrics(std::vector<Metric>& metrics) const = 0;
     virtual void add_limit_uses(std::vector<LimitUse>& uses) const = 0;
     virtual void add_problems(std::vector<HealthProblem>& /*problems*/) const {}
+    virtual std::vector<LossReport> take_losses() { return {}; }
     std::uint64_t failed_handshakes() const { return failed_handshakes_.load(std::memory_order_relaxed); }
 
     // --- On the listener's thread ---

@@ -178,6 +178,7 @@ void MqttListener::turn() {
     const ThreadedPort::Client engine_client{0, "mqtt", {Principal::Kind::admin}};
     port().submit_all(engine_client, channel_);
     const std::uint64_t pause_ms = sockets_->flush();
+    report_.on_losses(engine_->take_losses());
     report_.set_counters(engine_->counters(), sockets_->size(), sockets_->logged_in());
     const std::uint64_t now_ms = now().monotonic_ms;
     const std::uint64_t sockets_due_ms = pause_ms == gateway::kNeverMs ? pause_ms : now_ms + pause_ms;

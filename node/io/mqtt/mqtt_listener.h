@@ -34,6 +34,7 @@ class MqttListener final : public StreamListener, private gateway::mqtt::MqttEnv
     void add_problems(std::vector<HealthProblem>& problems) const override {
         report_.add_problems(surroundings().node_name, problems);
     }
+    std::vector<LossReport> take_losses() override { return report_.take_losses(); }
     void add_labels(std::vector<std::pair<std::string, std::string>>& labels) const override;
 
   private:

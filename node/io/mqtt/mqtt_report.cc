@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 
 #include "node/core/base/health_kinds.h"
 #include "node/gateway/mqtt/base/engine_limits.h"
@@ -58,6 +59,17 @@ void MqttReport::set_counters(const gateway::mqtt::MqttCounters& counters, std::
     logged_in_ = logged_in;
 }
 
+void MqttReport::on_losses(std::vector<LossReport> losses) {
+    if (losses.empty()) return;
+    const std::lock_guard lock(mutex_);
+    for (LossReport& each : losses) gather_loss(losses_, std::move(each.loss));
+}
+
+std::vector<LossReport> MqttReport::take_losses() {
+    const std::lock_guard lock(mutex_);
+    return std::exchange(losses_, {});
+}
+
 void MqttReport::add_limit_uses(const gateway::mqtt::MqttOptions& options, std::size_t max_clients,
                                 std::vector<LimitUse>& uses) const {
     using namespace gateway::mqtt;
@@ -107,11 +119,9 @@ void MqttReport::add_problems(const std::string& node, std::vector<HealthProblem
                             "from around that time may be out of order. Upgrade all nodes before the next change"});
     }
     if (last_gap_ms_ && now_ms < *last_gap_ms_ + kMqttGapToldMs) {
-        problems.push_back({HealthKind("mqtt_gap"), node,
-                            "MQTT subscribers have missed messages that had expired, were deleted or lost, were "
-                            "skipped during an outage, or that a "
-                            "rule hides; the node's log (mqtt_problem) names the topic and the cause. A longer "
-                            "retention keeps more for absent devices"});
+        problems.push_back({HealthKind("mqtt_skipping"), node,
+                            "MQTT subscribers have missed messages of QoS 0, an outdated will, or a record that a rule "
+                            "hides; the node's log (mqtt_problem) names the topic and the cause"});
     }
 }
 

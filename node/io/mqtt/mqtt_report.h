@@ -15,6 +15,7 @@
 #include "node/gateway/mqtt/mqtt_environment.h"
 #include "node/io/os/log_pacer.h"
 #include "schema/response.h"
+#include "schema/util/loss_report.h"
 
 namespace sedge::node {
 
@@ -34,7 +35,10 @@ class MqttReport {
     void on_refusal(MqttRefusal reason, std::string_view address, std::string_view detail);
     void on_problem(gateway::mqtt::MqttProblem problem, std::string_view address, std::string_view detail);
     void set_counters(const gateway::mqtt::MqttCounters& counters, std::size_t sockets, std::size_t logged_in);
+    void on_losses(std::vector<LossReport> losses);
 
+    // On any thread.
+    std::vector<LossReport> take_losses();
     void add_metrics(std::vector<Metric>& metrics) const;
     void add_limit_uses(const gateway::mqtt::MqttOptions& options, std::size_t max_clients,
                         std::vector<LimitUse>& uses) const;
@@ -55,6 +59,7 @@ class MqttReport {
     std::array<Tally, kRefusals + gateway::mqtt::kMqttProblems> tallies_{};  // the refusals first
     gateway::mqtt::MqttCounters counters_;
     std::optional<std::uint64_t> last_unstored_ms_, last_gap_ms_, last_unfenced_move_ms_;
+    std::vector<LossReport> losses_;
     std::size_t sockets_ = 0;
     std::size_t logged_in_ = 0;
 };

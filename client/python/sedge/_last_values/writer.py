@@ -108,6 +108,8 @@ class KeyWriter:
 
     async def _store(self, partition: TopicPartition, write: _Write, condition: Condition) -> Delivery:
         api, fields = "produce" if condition.is_empty else "produce_if", {**partition._asdict(), **condition.encode()}
+        if write.value is not None:
+            fields["put"] = True
         attempts = Attempts()
         try:
             with self._new_epoch() as numbering:

@@ -30,7 +30,7 @@ std::vector<OriginInfo> origins_with_gaps(const Topic& topic) {
 
 // A time that the clock has in the future is from another node, or from before the clock was set back.
 bool is_recent_copy(Now now, std::uint64_t time_ms) {
-    return time_ms != 0 && std::max(now.wall_ms, time_ms) - std::min(now.wall_ms, time_ms) < kGapProblemMs;
+    return time_ms != 0 && std::max(now.wall_ms, time_ms) - std::min(now.wall_ms, time_ms) < kCloneProblemMs;
 }
 
 // A disk that was put back leaves its old cursor where it is. A clone's cursor keeps moving beside the original's,
@@ -75,39 +75,52 @@ bool is_being_restored(const Topic& topic, const Partition& partition) {
     return leads && partition.end < restored_end(topic.description.config.ancestors, partition.id.partition);
 }
 
-std::string gap_problem_text(const std::vector<OriginInfo>& gaps) {
-    const OriginInfo& first = gaps.front();
-    const std::string others = gaps.size() == 1 ? "" : " (and " + std::to_string(gaps.size() - 1) + " more sources)";
-    if (first.mesh_id.starts_with(kShippedSourcePrefix))
-        return "lines of the file '" + first.topic + "'" + others +
-               " have or may have left the disk before `sedge ship` stored them, cannot be read, or may be stored "
-               "twice. Its messages say which; against losses, keep more rotated files";
-    return "partition " + std::to_string(first.partition.value) + " of topic '" + first.topic + "' in mesh " +
-           first.mesh_id + others + " dropped records before its link had copied them, " +
-           std::to_string(first.cursor.missed) +
-           " so far. Give the source more disk or retention, or create the link with --keep-until-sent";
+Loss loss_of(const Topic& topic, const OriginInfo& origin) {
+    Loss loss{.kind = HealthKind("copy_gap"), .subject = topic.description.name, .topic = topic.description.name};
+    if (origin.mesh_id.starts_with(kShippedSourcePrefix)) {
+        loss.reason = "file";
+        loss.message = "lines of the file '" + origin.topic +
+                       "' have or may have left the disk before `sedge ship` stored them, cannot be read, or may be "
+                       "stored twice. Its messages say which; against losses, keep more rotated files";
+        loss.is_uncounted = true;
+    } else {
+        loss.reason = "removed";
+        loss.message = "partition " + std::to_string(origin.partition.value) + " of topic '" + origin.topic +
+                       "' in mesh " + origin.mesh_id +
+                       " dropped them before its link had copied them. Give the source more disk or retention";
+    }
+    return loss;
 }
 
 }  // namespace
 
+std::vector<LossReport> origin_losses(const Topic& topic, const Partition& partition) {
+    const OriginTable* table = led_origins(partition);
+    std::vector<LossReport> reports;
+    if (table == nullptr) return reports;
+    for (const OriginInfo& each : table->gaps_below(partition.high_watermark)) {
+        const std::string name = to_string(partition.id.topic) + to_string(each.topic_id) + each.mesh_id;
+        reports.push_back({loss_of(topic, each),
+                           loss_source(name, {partition.id.partition.value, each.partition.value}), 0,
+                           each.cursor.missed});
+    }
+    return reports;
+}
+
 void add_origin_problems(Now now, const Catalogue& catalogue, std::vector<HealthProblem>& all) {
-    std::size_t problems = 0, unfinished = 0, clones = 0;
+    std::size_t unfinished = 0, clones = 0;
     for (const auto& [name, topic] : catalogue.topics()) {
-        std::vector<OriginInfo> gaps = origins_with_gaps(*topic);
-        std::erase_if(gaps, [now](const OriginInfo& each) { return !is_recent_copy(now, each.gap_ms); });
-        if (!gaps.empty() && ++problems <= kMaxGapProblems)
-            all.push_back({HealthKind("copy_gap"), name, gap_problem_text(gaps)});
         const auto is_unfinished = [&described = *topic](const auto& each) {
             return is_being_restored(described, *each);
         };
-        if (std::ranges::any_of(topic->partitions, is_unfinished) && ++unfinished <= kMaxGapProblems) {
+        if (std::ranges::any_of(topic->partitions, is_unfinished) && ++unfinished <= kMaxOriginProblems) {
             all.push_back({HealthKind("restore_unfinished"), name,
                            "it takes no records until `sedge restore` has finished. If that has stopped, run it again, "
                            "or keep what is there with `sedge topic alter " +
                                name + " restored_from=none`"});
         }
         for (const auto& partition : topic->partitions) {
-            auto text = clones < kMaxGapProblems ? clone_problem_text(now, *partition) : std::nullopt;
+            auto text = clones < kMaxOriginProblems ? clone_problem_text(now, *partition) : std::nullopt;
             if (!text) continue;
             all.push_back({HealthKind("copy_cloned"), name, std::move(*text)});
             ++clones;

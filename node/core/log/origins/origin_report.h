@@ -9,15 +9,19 @@
 #include "node/core/base/metric.h"
 #include "node/core/log/catalogue.h"
 #include "schema/response.h"
+#include "schema/util/loss_report.h"
 
 namespace sedge::node {
 
-inline constexpr std::uint64_t kGapProblemMs = 3'600'000;
-inline constexpr std::size_t kMaxGapProblems = 20;
+inline constexpr std::uint64_t kCloneProblemMs = 3'600'000;
+inline constexpr std::size_t kMaxOriginProblems = 20;
 inline constexpr std::size_t kMaxGapSeries = 2'000;
 
-// `copy_gap`, for each topic that has received a gap within the last kGapProblemMs. `copy_cloned`, for each that
-// two copies of one disk have written to in turn within that time. `restore_unfinished`.
+// `copy_gap`, for each cursor with a gap.
+std::vector<LossReport> origin_losses(const Topic& topic, const Partition& partition);
+
+// `copy_cloned`, for each topic that two copies of one disk have written to in turn within the last kCloneProblemMs.
+// `restore_unfinished`.
 void add_origin_problems(Now now, const Catalogue& catalogue, std::vector<HealthProblem>& all);
 // sedge_copy_origins, and sedge_copy_missed_offsets for each topic and source mesh that has a gap. Nothing on a node
 // without copies.

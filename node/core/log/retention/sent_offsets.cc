@@ -57,7 +57,6 @@ Offset SentOffsets::find(std::uint64_t link, const Partition& partition) const {
 std::map<SentOffsets::Key, Offset> SentOffsets::all() const {
     std::map<Key, Offset> sent;
     for (const auto& [key, mark] : marks_) {
-        if (key.second.topic == TopicId{}) sent[key] = mark.sent;
         if (const Partition* partition = catalogue_.find(key.second)) sent[key] = find(key.first, *partition);
     }
     return sent;
@@ -67,7 +66,6 @@ void SentOffsets::store(Now now, const std::map<Key, Offset>& sent) {
     const std::uint64_t most = checkpoint_budget::sent_bytes(writes_.segment().size_bytes()) / kSentMarkBytes;
     Marks marks;
     for (const auto& [key, offset] : sent) {
-        if (key.second.topic == TopicId{}) marks[key] = {offset, {}};
         const Partition* partition = catalogue_.find(key.second);
         if (partition == nullptr || marks.size() >= most) continue;
         const Offset committed = std::min(offset, partition->high_watermark);

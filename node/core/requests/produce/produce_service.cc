@@ -7,11 +7,13 @@
 #include "node/core/base/errors.h"
 #include "node/core/base/frames.h"
 #include "node/core/log/lost_batches.h"
+#include "node/core/log/topic/topic_defaults.h"
 #include "node/core/requests/offset_gaps.h"
 #include "node/core/requests/produce/writer_stamp.h"
 #include "node/core/topics/internal_topics.h"
 #include "schema/keys/key_order.h"
 #include "schema/msgpack.h"
+#include "schema/util/quantity.h"
 
 namespace sedge::node {
 namespace {
@@ -68,6 +70,14 @@ std::optional<Buffer> key_of_single_record(const ClientBatch& batch, ByteView by
         return true;
     });
     return key;
+}
+
+Status put_would_expire(const Topic& topic) {
+    const std::string& name = topic.description.name;
+    return {ErrorCode::invalid_config, "the default retention of topic '" + name + "' would delete this value after " +
+                                           format_duration_ms(topic.retention().max_age_ms.value_or(0)) +
+                                           ". To keep each key's last value: sedge topic alter " + name +
+                                           " cleanup=compact. Or give the topic a retention of its own"};
 }
 
 }  // namespace
@@ -173,6 +183,8 @@ Status ProduceService::produce(const Call& call, InboundMessage& message, std::s
     if (is_internal_topic(request.topic)) return internal_topic_error();
     if (request.partition && topic->partition(*request.partition) == nullptr)
         return no_partition(topic->description.name, topic->partitions.size());
+    if (request.is_put && topic->retention().max_age_ms && automatic_of(topic->description, options_).retention)
+        return put_would_expire(*topic);
     if (topic->description.config.stamps_writer && request.writer.empty())
         return {ErrorCode::not_leader,
                 "the client's node does not know yet that the topic names its writers; try again"};

@@ -503,6 +503,11 @@ std::uint64_t PartitionCopy::lag_records() const {
                     std::max(lag_before_doubt_, rewound_records_.value_or(0)));
 }
 
+std::uint64_t PartitionCopy::missed_records() const {
+    if (!was_located_) return 0;
+    return missed_ + offsets_between(std::max(batches_.empty() ? position_.next : batches_end_, gap_floor_), start_);
+}
+
 void PartitionCopy::add_to(LinkTopicStatus& status, std::uint64_t now_ms, std::uint64_t wall_ms) const {
     status.lag_records += lag_records();
     status.lag_bytes += lag_records() * bytes_per_offset_;
@@ -513,8 +518,7 @@ void PartitionCopy::add_to(LinkTopicStatus& status, std::uint64_t now_ms, std::u
     const Offset sent = std::min(track_.sent(), position_.next);
     // Retention goes by what the node has stored for a partition that is left out.
     if (is_located_) status.partitions.push_back({index_, sent, std::max(end_, sent)});
-    const std::uint64_t missed =
-        missed_ + offsets_between(std::max(batches_.empty() ? position_.next : batches_end_, gap_floor_), start_);
+    const std::uint64_t missed = missed_records();
     if (missed == 0) return;
     status.gaps.records += missed;
     const std::uint64_t found_ms = gap_ms_ != 0 ? wall_ms - std::min(wall_ms, now_ms - gap_ms_) : track_.gap_wall_ms();

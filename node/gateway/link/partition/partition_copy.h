@@ -117,6 +117,8 @@ class PartitionCopy {
     std::uint64_t unsent_bytes() const;
     std::uint64_t lag_records() const;
     CopyProgress progress() const;
+    // All that the source has dropped before it was copied, as far as the receiver's cursor remembers.
+    std::uint64_t missed_records() const;
     // True once the receiver is known to have all that there is to copy.
     bool is_caught_up() const {
         return is_located_ && track_.is_settled() && !is_behind() && missed_ == track_.head().missed;

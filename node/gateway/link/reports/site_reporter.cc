@@ -57,6 +57,16 @@ void SiteReporter::ask_health() {
                 std::ranges::count(kinds, each.kind) == 0)
                 kinds.push_back(each.kind);
         }
+        lost_records_ = 0;
+        if (!health->healthy) ask_losses();
+    });
+}
+
+void SiteReporter::ask_losses() {
+    health_.start(ListLossesRequest{}, [this](const Reply& reply) {
+        look_ms_ = 0;
+        const auto* list = std::get_if<LossesResponse>(&reply.body);
+        if (list != nullptr && !list->losses.empty()) lost_records_ = list->total;
     });
 }
 
@@ -94,7 +104,9 @@ void SiteReporter::report(Moment& moment, const LinkStatus& status, const Group&
     const auto news = [](const SiteReport& each) {
         return std::tuple(each.problems, each.is_behind, each.complete_until_ms != 0, each.interval_ms);
     };
-    if (!owes_report_ && now_ms < report_ms_ && news(request.report) == news(sent_)) return;
+    const bool has_news = news(request.report) != news(sent_) || lost_records_ > sent_lost_records_;
+    if (!owes_report_ && now_ms < report_ms_ && !has_news) return;
+    sent_lost_records_ = lost_records_;
     sent_ = request.report;
     report_ms_ = now_ms + kKeepAlivesPerReport * keep_alive_of(link_, tuning_) - kLookAtMarksMs;
     call_.start(request, [this](const Reply& reply) { on_reply(reply); });
@@ -102,6 +114,7 @@ void SiteReporter::report(Moment& moment, const LinkStatus& status, const Group&
 
 ReportSiteRequest SiteReporter::request_for(std::uint64_t now_ms, const Group& group) const {
     ReportSiteRequest request{{local_.mesh_id, std::string(kSoftware), UINT64_MAX, own_.problems}};
+    request.lost_records = lost_records_;
     SiteReport& report = request.report;
     std::optional<std::uint64_t> until_ms = now_ms;
     for (const SiteReporter* each : group) {

@@ -43,6 +43,7 @@ class SiteReporter {
 
     void measure(std::uint64_t now_ms);
     void ask_health();
+    void ask_losses();
     bool is_behind(std::uint64_t now_ms) const;
     ReportSiteRequest request_for(std::uint64_t now_ms, const Group& group) const;
     void on_reply(const Reply& reply);
@@ -54,6 +55,7 @@ class SiteReporter {
     Completeness completeness_;
     RequestChannel::Call health_, call_;
     SiteReport own_, sent_;  // the first has only this link's backlog, and the problems
+    std::uint64_t lost_records_ = 0, sent_lost_records_ = 0;
     std::optional<ClockReading> clock_;
     std::uint64_t measure_ms_ = 0, look_ms_ = 0, report_ms_ = 0;
     std::optional<std::uint64_t> connected_ms_;

@@ -98,6 +98,14 @@ void EngineContext::report_gap(std::string_view cause) {
     environment.on_problem(MqttProblem::skipped_records, 0, cause);
 }
 
+void EngineContext::report_loss(std::string topic, std::string reason, std::string cause, std::uint64_t records,
+                                std::string reader) {
+    environment.on_problem(MqttProblem::skipped_records, 0, cause);
+    std::string subject = topic.empty() ? options.node_name : topic;
+    gather_loss(losses, {"mqtt_gap", std::move(subject), std::move(topic), std::move(reader), std::move(reason),
+                         std::move(cause), records, records == 0});
+}
+
 void EngineContext::report_if_lasting(const Retry& retry, std::string_view action, const Status& status) {
     read_clock();
     const std::optional<Stall>& stall = retry.stall();

@@ -19,6 +19,7 @@
 #include "node/gateway/session/request_channel.h"
 #include "node/gateway/session/retry.h"
 #include "schema/mqtt/session_record.h"
+#include "schema/util/loss_report.h"
 
 namespace sedge::gateway::mqtt {
 
@@ -98,6 +99,7 @@ class EngineContext {
     TaskQueue tasks;
     MemoryAccounts memory;
     MqttCounters counters;
+    std::vector<LossReport> losses;
     MessageAges ages{*this};
     LingerRound linger;  // one for all topics, so that a record and its retained copy leave together
     bool is_stopping = false;
@@ -150,8 +152,11 @@ class EngineContext {
     // Schedules the next attempt of a request, and reports a failure that lasts.
     void on_failure(Retry& retry, std::string_view action, const Status& status);
     void report_if_lasting(const Retry& retry, std::string_view action, const Status& status);
-    // Tells health that a subscriber has missed messages, or their order.
+    // Tells health that a subscriber has missed messages that nobody has promised it, or their order.
     void report_gap(std::string_view cause);
+    // The same for messages that it was to get, which go into the mesh's list. `records`: 0 if their number is unknown.
+    void report_loss(std::string topic, std::string reason, std::string cause, std::uint64_t records,
+                     std::string reader = "MQTT subscribers");
 
     // What the engine has read from its own topics is no longer valid; it must start again.
     void demand_restart(std::string cause) { restart_cause_ = std::move(cause); }

@@ -262,7 +262,8 @@ void ClientSession::on_staged_done(PacketId id, Reason reason) {
     is_will_staged_ = false;
     if (reason == Reason::success) ++core_.context().counters.wills;
     if (reason == Reason::quota_exceeded)
-        core_.context().report_gap("a will is dropped, because it is too large for its topic");
+        core_.context().report_loss({}, "will_too_large", "a will is dropped, because it is too large for its topic",
+                                    1);
 }
 
 void ClientSession::redirect(StagedMessage& message, MappedTopic& topic) {

@@ -132,6 +132,7 @@ void SessionHost::reap() {
         if (services_.writer.find(id) != nullptr) continue;
         if (rest_ms != 0) rest_ms = std::min(rest_ms, table.until_due_ms(id));
         if (!is_due(id, rows.back().header(), *in_touch_since_ms) || services_.owners.is_in_doubt(id)) continue;
+        if (!services_.owners.is_orphan(id) && !expired_.may_finish(id)) continue;
         auto session = std::make_unique<ClientSession>(services_, static_cast<SessionOwner&>(*this), id);
         sessions_.emplace(session->number(), std::move(session));
     }

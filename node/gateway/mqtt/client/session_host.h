@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "node/gateway/mqtt/client/client_session.h"
+#include "node/gateway/mqtt/client/expired_queues.h"
 
 namespace sedge::gateway::mqtt {
 
@@ -52,6 +53,7 @@ class SessionHost final : private SessionOwner {
     bool is_due(const std::string& id, const SessionHeader& holder, std::uint64_t in_touch_since_ms);
 
     SessionServices& services_;
+    ExpiredQueues expired_{services_.context, services_.table};
     std::map<TaskNumber, std::unique_ptr<ClientSession>> sessions_;
     std::unordered_map<ConnectionNumber, ClientSession*> by_connection_;
     std::vector<TaskNumber> retired_;

@@ -190,9 +190,11 @@ RecordChunk TopicFeed::release(Partition& partition, std::unique_ptr<Held> held)
             "subscribers skip records of the topic '" + name() + "' whose MQTT topic a rule maps to another topic");
     }
     if (chunk.is_gap() && chunk.end() > own_start(partition.index)) {
-        context_.report_gap("subscribers skip the offsets " + std::to_string(chunk.begin()) + " to " +
-                            std::to_string(chunk.end() - 1) + " of " + name() + "/" + std::to_string(partition.index) +
-                            ", which have expired or are lost");
+        context_.report_loss(name(), "removed",
+                             "subscribers skip the offsets " + std::to_string(chunk.begin()) + " to " +
+                                 std::to_string(chunk.end() - 1) + " of " + name() + "/" +
+                                 std::to_string(partition.index) + ", which have expired or are lost",
+                             chunk.end() - chunk.begin());
     }
     return chunk;
 }
@@ -204,8 +206,9 @@ void TopicFeed::on_resumed_at(const std::vector<TopicOffsets>& cursors) {
         if (cursor->tag == tag_of(rest.front().id, rest.subspan(1))) return;
     }
     if (cursor->tag != id_tag_)
-        context_.report_gap("a session has lost what the topic '" + name() +
-                            "' had for it, if anything, when that was deleted");
+        context_.report_loss(
+            name(), "deleted",
+            "a session has lost what the topic '" + name() + "' had for it, if anything, when that was deleted", 0);
 }
 
 void TopicFeed::release_chunks(Partition& partition) {

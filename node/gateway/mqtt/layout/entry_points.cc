@@ -65,8 +65,10 @@ void EntryPoints::report_if_missed(const MovePlan& plan, const TopicOffsets& ent
                std::ranges::any_of(delivery.subscriptions, reaches);
     };
     if (std::ranges::none_of(table_.sessions(), misses)) return;
-    context_.report_gap("subscribers skip the records that the topic '" + entry.topic +
-                        "' has so far, because its rule was added while no node served MQTT");
+    context_.report_loss(entry.topic, "rule_too_late",
+                         "subscribers skip the records that the topic '" + entry.topic +
+                             "' has so far, because its rule was added while no node served MQTT",
+                         0);
 }
 
 }  // namespace sedge::gateway::mqtt

@@ -147,8 +147,10 @@ ShareMember::Outcome ShareReader::hand_out(const MqttMessage& message, const Rec
     const ShareMember::Outcome outcome = directory_.offer(share_, message, {number(), place});
     outcome == ShareMember::Outcome::refused ? note_refusal() : refused_since_ms_.reset();
     if (outcome != ShareMember::Outcome::unreadable) return outcome;
-    context_.report_gap("'" + std::string(excerpt(share_)) + "' skips a record of the topic '" + place.feed->name() +
-                        "', which none of its members at this node may read");
+    context_.report_loss(place.feed->name(), "forbidden",
+                         "'" + std::string(excerpt(share_)) + "' skips a record of the topic '" + place.feed->name() +
+                             "', which none of its members at this node may read",
+                         1);
     return ShareMember::Outcome::done;
 }
 

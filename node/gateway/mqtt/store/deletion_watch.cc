@@ -44,8 +44,10 @@ void DeletionWatch::report(const std::string& topic) {
         return state && !state->terms.is_connected && is_owed(state->delivery, topic);
     });
     if (owed == 0) return;
-    context_.report_gap("the topic '" + topic + "' was deleted with the messages that it may have had for " +
-                        std::to_string(owed) + (owed == 1 ? " absent session" : " absent sessions"));
+    context_.report_loss(topic, "deleted",
+                         "the topic '" + topic + "' was deleted with the messages that it may have had for " +
+                             std::to_string(owed) + (owed == 1 ? " absent session" : " absent sessions"),
+                         0);
 }
 
 // A topic that the rules have left got its last message before the last seam.

@@ -1,0 +1,96 @@
+#include "node/core/losses/loss_watch.h"
+
+#include <utility>
+
+#include "node/core/base/health_kinds.h"
+#include "node/core/log/origins/origin_report.h"
+#include "node/core/log/topic/placement.h"
+#include "schema/util/next_multiple.h"
+
+namespace sedge::node {
+namespace {
+
+constexpr std::uint64_t kLookForLossesMs = 1'000;
+
+}  // namespace
+
+void LossWatch::on_tick(Now now) {
+    if (!lifecycle_.knows_all_topics()) return;
+    if (!std::exchange(has_checked_disk_, true) && fencing_.has_replaced_disk()) report_replaced_disk(now);
+    if (now.monotonic_ms < next_look_ms_) return;
+    next_look_ms_ = next_multiple(now.monotonic_ms, kLookForLossesMs);
+    // Records are committed some time after their write.
+    if (writes_.is_idle()) seen_batch_ = writes_.batch_number();
+    for (const auto& [name, topic] : catalogue_.topics()) {
+        for (const auto& partition : topic->partitions) {
+            report_given_up(now, *topic, *partition);
+            for (LossReport& each : origin_losses(*topic, *partition)) losses_.report(now, std::move(each));
+        }
+    }
+    report_groups(now);
+}
+
+void LossWatch::report_replaced_disk(Now now) {
+    for (const auto& [name, topic] : catalogue_.topics()) {
+        const auto was_only_here = [&, &description = topic->description](const auto& each) {
+            const PartitionIndex index = each->id.partition;
+            return !has_register(description, index) && keeps(description, index, options_.node_name);
+        };
+        if (std::ranges::none_of(topic->partitions, was_only_here)) continue;
+        losses_.report(now, {{.kind = HealthKind("records_lost"),
+                              .subject = name,
+                              .topic = name,
+                              .reason = "disk_replaced",
+                              .message = "node " + options_.node_name +
+                                         " had the only copy, and has come back with an empty or an older disk",
+                              .is_uncounted = true}});
+    }
+}
+
+void LossWatch::report_given_up(Now now, const Topic& topic, const Partition& partition) {
+    if (partition.log == nullptr) return;
+    for (const ReplicaLog::Lost& lost : partition.log->lost) {
+        const std::string offsets = std::to_string(lost.from.value) + " to " + std::to_string(lost.to.value - 1);
+        losses_.report(now, {{.kind = HealthKind("records_lost"),
+                              .subject = partition_name(topic, partition.id.partition),
+                              .topic = topic.description.name,
+                              .reason = "given_up",
+                              .message = "offsets " + offsets + " were lost with every replica that had them"},
+                             loss_source(to_string(partition.id.topic), {partition.id.partition.value, lost.to.value}),
+                             lost.from.value,
+                             lost.to.value});
+    }
+}
+
+// The position of a link that pulls is noted late, so that link finds its gaps itself.
+void LossWatch::report_groups(Now now) {
+    const GroupCoordinator* coordinator = groups_.loaded_coordinator();
+    if (coordinator == nullptr) return seen_starts_.reset();
+    std::uint64_t starts = 0;
+    for (const auto& [name, topic] : catalogue_.topics()) {
+        for (const auto& partition : topic->partitions) starts += monitor_.known_start(*topic, *partition).value;
+    }
+    if (std::exchange(seen_starts_, starts) == starts) return;
+    for (const auto& [group, state] : coordinator->groups()) {
+        if (group.starts_with(kPullGroupPrefix)) continue;
+        for (const auto& [id, position] : state.committed) {
+            const Topic* topic = catalogue_.find(id.topic);
+            if (topic == nullptr || id.partition.value >= topic->partitions.size()) continue;
+            const Offset start = monitor_.known_start(*topic, *topic->partitions[id.partition.value]);
+            if (start <= position.next) continue;
+            losses_.report(now, {{.kind = HealthKind("group_gap"),
+                                  .subject = topic->description.name,
+                                  .topic = topic->description.name,
+                                  .reader = "group '" + group + "'",
+                                  .reason = "removed",
+                                  .message = "retention, a purge or a full disk has removed them before the group had "
+                                             "read them. If nobody uses that group, `sedge group delete` it"},
+                                 loss_source(group + '\0' + to_string(id.topic), {id.partition.value}),
+                                 position.next.value,
+                                 start.value});
+        }
+    }
+    if (losses_.is_full()) seen_starts_.reset();
+}
+
+}  // namespace sedge::node

@@ -1,0 +1,58 @@
+// Finds the losses that show in this node's state, and reports them to the list: records that a log has given up, gaps
+// in the cursors of copies, groups that are behind a log's start, and partitions whose only disk is gone.
+//
+// It compares states and follows no events. So it does not matter what has removed the records, or on which node, and
+// after a crash or a failover the next node finds the same.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "node/core/base/core_context.h"
+#include "node/core/base/part.h"
+#include "node/core/groups/group_log.h"
+#include "node/core/health/monitor.h"
+#include "node/core/losses/losses.h"
+#include "node/core/startup/startup_fencing.h"
+
+namespace sedge::node {
+
+class LossWatch final : public Part {
+  public:
+    LossWatch(const CoreContext& context, const WriteQueue& writes, const StartupFencing& fencing,
+              const GroupLog& groups, const Monitor& monitor, Losses& losses)
+        : options_(context.options),
+          lifecycle_(context.lifecycle),
+          catalogue_(context.catalogue),
+          writes_(writes),
+          fencing_(fencing),
+          groups_(groups),
+          monitor_(monitor),
+          losses_(losses) {}
+
+    // It looks whenever another part is due, and after writes.
+    void on_tick(Now now) override;
+    std::uint64_t next_tick_ms() const override {
+        return writes_.batch_number() == seen_batch_ || !lifecycle_.knows_all_topics() ? UINT64_MAX : next_look_ms_;
+    }
+
+  private:
+    void report_replaced_disk(Now now);
+    void report_given_up(Now now, const Topic& topic, const Partition& partition);
+    void report_groups(Now now);
+
+    const BrokerOptions& options_;
+    const Lifecycle& lifecycle_;
+    const Catalogue& catalogue_;
+    const WriteQueue& writes_;
+    const StartupFencing& fencing_;
+    const GroupLog& groups_;
+    const Monitor& monitor_;
+    Losses& losses_;
+
+    std::uint64_t next_look_ms_ = 0, seen_batch_ = 0;
+    bool has_checked_disk_ = false;
+    std::optional<std::uint64_t> seen_starts_;  // their sum, when the groups were last compared with them
+};
+
+}  // namespace sedge::node
