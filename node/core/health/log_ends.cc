@@ -6,13 +6,13 @@
 
 namespace sedge::node {
 
-void LogEnds::report(std::uint64_t now_ms, const Member& coordinator) {
+void LogEnds::report(std::uint64_t now_ms, const Member& coordinator, bool is_urgent) {
     const std::pair current(coordinator.id, coordinator.facts.start_nonce);
     if (std::exchange(coordinator_, current) != current) {
         acknowledged_.clear();
         sent_.ends.clear();
     }
-    if (sent_.ends.empty() || now_ms >= resend_ms_) send_changes(now_ms);
+    if (is_urgent || sent_.ends.empty() || now_ms >= resend_ms_) send_changes(now_ms);
 }
 
 void LogEnds::send_changes(std::uint64_t now_ms) {
@@ -49,6 +49,7 @@ void LogEnds::on_message(std::uint64_t now_ms, NodeId from, const LogEndsMessage
             knows_all = false;  // the leader repeats the report, and by then this node has heard of the topic
             continue;
         }
+        if (each.start > heard_start(each.partition)) ++heard_start_moves_;
         // Reports of an old and a new leader may cross, and committed offsets only grow.
         // A log without replicas has one leader, and begins again at 0 if that node's disk is replaced.
         LogEnd& known = received_.try_emplace(each.partition, each).first->second;

@@ -24,14 +24,15 @@ class LogEnds {
     LogEnds(Catalogue& catalogue, PeerSender& peers, const PartitionDirectory& directory, std::uint64_t first_sequence)
         : catalogue_(catalogue), peers_(peers), directory_(directory), sent_{first_sequence, {}} {}
 
-    // Call every kIntervalMs while another node coordinates the groups.
-    void report(std::uint64_t now_ms, const Member& coordinator);
+    // Call every kIntervalMs while another node coordinates the groups. An urgent report waits for no acknowledgement.
+    void report(std::uint64_t now_ms, const Member& coordinator, bool is_urgent = false);
     void on_message(std::uint64_t now_ms, NodeId from, const LogEndsMessage& message);
     void forget(TopicId topic);
     // The best that this node knows; nullopt if it neither keeps the partition nor has heard of it.
     std::optional<LogEnd> find(const Topic& topic, const Partition& partition) const;
     // 0 if no leader has reported it.
     Offset heard_start(const PartitionId& partition) const;
+    std::uint64_t heard_start_moves() const { return heard_start_moves_; }
 
   private:
     void send_changes(std::uint64_t now_ms);
@@ -48,6 +49,7 @@ class LogEnds {
     std::size_t full_reports_ = 0;  // sent in a row without waiting for the interval
     // As the coordinator:
     std::map<PartitionId, LogEnd> received_;
+    std::uint64_t heard_start_moves_ = 0;
 };
 
 }  // namespace sedge::node

@@ -49,12 +49,17 @@ void Monitor::on_tick(Now now) {
         next_check_ms_ = next_multiple(now.monotonic_ms, LogEnds::kIntervalMs);
         integrity_.check_files();
         check_producer_limit();
-        track_group_lag(now);
+        track_group_lag(now, false);
     }
+    // The coordinator must hear of a new start before a group has skipped to it, or it would overlook the loss.
+    if (std::exchange(reported_start_moves_, appender_.start_moves()) != appender_.start_moves() &&
+        !lifecycle_.is_shutting_down())
+        track_group_lag(now, true);
     events_.on_tick(now.monotonic_ms);
 }
 
 std::uint64_t Monitor::next_tick_ms() const {
+    if (has_groups_topic_ && reported_start_moves_ != appender_.start_moves()) return 0;
     const bool needs_checks = !lifecycle_.is_shutting_down() && (has_groups_topic_ || integrity_.has_file_problems());
     return std::min(events_.next_tick_ms(), needs_checks ? next_check_ms_ : UINT64_MAX);
 }
@@ -66,7 +71,7 @@ void Monitor::check_producer_limit() {
                                       " idempotent producers and now forgets those that were idle longest");
 }
 
-void Monitor::track_group_lag(Now now) {
+void Monitor::track_group_lag(Now now, bool is_urgent) {
     Topic* topic = catalogue_.find(kGroupsTopic);
     if (topic == nullptr || !lifecycle_.may_replicate()) return;
     if (directory_.leads_here(*topic, PartitionIndex{0})) {
@@ -77,7 +82,7 @@ void Monitor::track_group_lag(Now now) {
     const Member* coordinator = cluster_.member(directory_.leader_of(*topic, PartitionIndex{0}).value_or(NodeId{}));
     if (coordinator != nullptr && coordinator->is_living() && coordinator->id != options_.node_id &&
         cluster_.feature_level() >= kFeatureLevel2)
-        log_ends_.report(now.monotonic_ms, *coordinator);
+        log_ends_.report(now.monotonic_ms, *coordinator, is_urgent);
 }
 
 void Monitor::add_lag_metrics(std::vector<Metric>& out) const {

@@ -46,12 +46,14 @@ class Monitor final : public TopicListener,
 
     // The log's start, as the node that coordinates the groups knows it. A follower's own may be higher.
     Offset known_start(const Topic& topic, const Partition& partition) const;
+    // Rises whenever one of those may have moved.
+    std::uint64_t start_moves() const { return appender_.start_moves() + log_ends_.heard_start_moves(); }
     // Adds nothing unless this node coordinates the groups.
     void add_lag_metrics(std::vector<Metric>& out) const;
 
   private:
     void check_producer_limit();
-    void track_group_lag(Now now);
+    void track_group_lag(Now now, bool is_urgent);
     std::optional<KnownLogEnd> log_end(const PartitionId& id) const override;
     void on_commit_beyond_end(std::string_view group, std::string_view warning) override;
     void on_group_expired(std::string_view group, std::uint64_t idle_ms) override;
@@ -70,6 +72,7 @@ class Monitor final : public TopicListener,
 
     LogEnds log_ends_;
     std::uint64_t next_check_ms_ = 0;
+    std::uint64_t reported_start_moves_ = 0;
     std::uint64_t next_commit_warning_ms_ = 0;
     bool has_groups_topic_ = false;
     bool was_at_producer_limit_ = false;

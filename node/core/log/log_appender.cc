@@ -242,6 +242,7 @@ void LogAppender::move_log_start(Partition& partition, Offset to) {
     const Offset copy_end = partition.compacted ? partition.compacted->copy_end : Offset{};
     release_copy(partition, to < copy_end ? to : kAllOffsets);
     replay_log_start(partition, to);
+    ++start_moves_;
     writes_.append({EntryType::log_start, partition.id, to, {}});
     writes_.release_when_durable({partition.id, std::max(to, copy_end)});
 }

@@ -72,6 +72,7 @@ class LogAppender final : public RecordBuffer {
     // --- Other changes of a log ---
     // The records below `to` are released once the write is durable.
     void move_log_start(Partition& partition, Offset to);
+    std::uint64_t start_moves() const { return start_moves_; }
     // Deletes the topic, which must have no buffered records, and releases its records once the write is durable.
     void delete_topic(Topic& topic);
     // Replaces the partition's log by an empty one with a new id. Before the first segment is open, the first
@@ -150,6 +151,7 @@ class LogAppender final : public RecordBuffer {
     RecentCache recent_;
     BytePool pool_;
     Counters counters_;
+    std::uint64_t start_moves_ = 0;
 };
 
 }  // namespace sedge::node

@@ -17,6 +17,7 @@ constexpr std::uint64_t kLookForLossesMs = 1'000;
 void LossWatch::on_tick(Now now) {
     if (!lifecycle_.knows_all_topics()) return;
     if (!std::exchange(has_checked_disk_, true) && fencing_.has_replaced_disk()) report_replaced_disk(now);
+    if (std::exchange(seen_start_moves_, monitor_.start_moves()) != monitor_.start_moves()) report_groups(now);
     if (now.monotonic_ms < next_look_ms_) return;
     next_look_ms_ = next_multiple(now.monotonic_ms, kLookForLossesMs);
     // Records are committed some time after their write.

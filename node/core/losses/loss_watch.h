@@ -30,10 +30,12 @@ class LossWatch final : public Part {
           monitor_(monitor),
           losses_(losses) {}
 
-    // It looks whenever another part is due, and after writes.
+    // It looks whenever another part is due, after writes, and at once when a log's start has moved.
     void on_tick(Now now) override;
     std::uint64_t next_tick_ms() const override {
-        return writes_.batch_number() == seen_batch_ || !lifecycle_.knows_all_topics() ? UINT64_MAX : next_look_ms_;
+        if (!lifecycle_.knows_all_topics()) return UINT64_MAX;
+        if (monitor_.start_moves() != seen_start_moves_) return 0;
+        return writes_.batch_number() == seen_batch_ ? UINT64_MAX : next_look_ms_;
     }
 
   private:
@@ -50,7 +52,7 @@ class LossWatch final : public Part {
     const Monitor& monitor_;
     Losses& losses_;
 
-    std::uint64_t next_look_ms_ = 0, seen_batch_ = 0;
+    std::uint64_t next_look_ms_ = 0, seen_batch_ = 0, seen_start_moves_ = 0;
     bool has_checked_disk_ = false;
     std::optional<std::uint64_t> seen_starts_;  // their sum, when the groups were last compared with them
 };

@@ -79,7 +79,7 @@ std::uint64_t SpaceReclaimer::excess_bytes(Now now) {
 // It looks whenever another part is due. While there are such records it also looks at each new segment, so that a fast
 // writer cannot overtake it.
 void SpaceReclaimer::drop_expired(Now now) {
-    const bool has_rolled = std::exchange(seen_rolls_, writes_.counters().rolls) != seen_rolls_;
+    const bool has_rolled = std::exchange(seen_rolls_, writes_.counters().rolls) != writes_.counters().rolls;
     const bool has_become_full = !std::exchange(was_full_, writes_.segment().lacks_space()) && was_full_;
     if (now.monotonic_ms < next_look_ms_ && !has_rolled && !has_become_full) return;
     next_look_ms_ = next_multiple(now.monotonic_ms, kLookAtSpaceMs);
