@@ -190,6 +190,14 @@ sedge_test(NAME sim.growth COMMAND sedge-growth-sim --seeds 150 --marks)
 sedge_test(NAME sim.growth_planted_bugs COMMAND sedge-growth-sim --prove --seeds 100)
 set_tests_properties(sim.growth sim.growth_planted_bugs PROPERTIES TIMEOUT 600 LABELS "sim")
 
+# A site with no option set, whose readers stay away while it grows, shrinks and fills up.
+add_executable(sedge-defaults-sim defaults/defaults_main.cc defaults/defaults_run.cc)
+target_compile_options(sedge-defaults-sim PRIVATE ${SEDGE_SIMULATED_OPTIONS})
+target_link_libraries(sedge-defaults-sim PRIVATE sedge_link_world Threads::Threads)
+sedge_test(NAME sim.defaults COMMAND sedge-defaults-sim --seeds 150 --marks)
+sedge_test(NAME sim.defaults_planted_bugs COMMAND sedge-defaults-sim --prove --seeds 150)
+set_tests_properties(sim.defaults sim.defaults_planted_bugs PROPERTIES TIMEOUT 600 LABELS "sim")
+
 # Sites that enrol at one such mesh.
 add_executable(sedge-invitations-sim invitations/invitations_main.cc invitations/invitations_run.cc)
 target_compile_options(sedge-invitations-sim PRIVATE ${SEDGE_SIMULATED_OPTIONS})

@@ -299,8 +299,12 @@ std::string DisasterRun::unfinished() {
     const auto lost = static_cast<std::uint64_t>(std::ranges::count_if(acknowledged_, is_lost));
     if (lost != 0)
         time_.mark(theme_ == Theme::drops ? "oldest records dropped" : "sources deleted with unsent records");
-    if (status.gaps.records >= lost) return {};
-    return std::to_string(lost) + " records are lost, and the link reports " + std::to_string(status.gaps.records);
+    std::uint64_t listed = 0;
+    const auto list = std::get<LossesResponse>(world_.ask(site_, ListLossesRequest{}));
+    for (const Loss& each : list.losses) listed += each.kind == "link_gap" ? each.records : 0;
+    if (std::min(status.gaps.records, listed) >= lost) return {};
+    return std::to_string(lost) + " records are lost; the link reports " + std::to_string(status.gaps.records) +
+           ", and the list of losses " + std::to_string(listed);
 }
 
 }  // namespace

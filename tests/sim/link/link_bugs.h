@@ -23,6 +23,7 @@ enum class LinkBug : std::uint8_t {
     hide_partial,      // the runner lets its cursor vouch for the records that it has left out
     forget_keys,       // the runner does not name the records that its key filter has chosen
     forget_starts,     // the runner finds the start of a link by its time
+    hide_losses,       // the runner's losses do not reach the mesh's list
 };
 
 struct LinkBugName {

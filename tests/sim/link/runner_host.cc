@@ -98,6 +98,11 @@ void RunnerHost::report() {
             broker.links().report(now, reported);
         });
     }
+    const std::vector<LossReport> losses = runner_.take_losses(around_.time.clock.now_ms());
+    if (!losses.empty() && around_.bug != LinkBug::hide_losses) {
+        around_.site.node(node_).on_stream(
+            [losses](node::Broker& broker, node::Now now) { broker.links().report_losses(now, losses); });
+    }
     around_.time.later(around_.tuning.survey_ms * 1000, [alive = weak_from_this()] {
         if (const auto host = alive.lock()) host->report();
     });

@@ -62,6 +62,7 @@ class Site {
     std::size_t size() const { return nodes_.size(); }
     // Before the nodes start.
     void open_mqtt_ports() { settings_.has_mqtt_ports = true; }
+    void set_default_retention(std::uint64_t retention_ms) { settings_.default_retention_ms = retention_ms; }
     void use_keys() { settings_.has_keys = true; }
     MeshNode& node(std::size_t index) { return *nodes_[index]; }
     // The mesh's, as far as the node knows; 0 before its first turn.

@@ -152,6 +152,7 @@ void MeshNode::start(node::Now now, const std::vector<node::Member>& known, cons
     options.replace_voter_ms = 3'000;
     options.rebuild_after_ms = settings.rebuild_after_ms;
     options.retention_check_interval_ms = 500;
+    options.default_retention_ms = settings.default_retention_ms;
     options.voters = wanted_voters_ = settings.voters;
     // Small ones: a restart then begins from a checkpoint that was taken in the midst of work.
     options.segment_bytes = random_.one_in(2) ? 8u << 20 : random_.magnitude(512u << 10, 2u << 20);

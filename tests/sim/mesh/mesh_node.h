@@ -43,6 +43,7 @@ struct MeshSettings {
     bool has_mqtt_ports = false;
     bool has_keys = false;
     std::uint64_t rebuild_after_ms = UINT64_MAX;
+    std::uint64_t default_retention_ms = node::BrokerOptions{}.default_retention_ms;
     bool replaces_nodes = false;      // the founder may have to join again, too
     bool has_default_timing = false;  // otherwise it is shortened, so that more happens in a run
 };
