@@ -157,3 +157,15 @@ def test_pages_with_long_names_fit_a_phone(new_node, browser: Browser) -> None:
             browser.find(f'header [href="#/{page.split("/")[0]}"][aria-current=page]')
             browser.find("tbody tr, .facts, #trouble:not([hidden])")
             assert_fits_a_phone(browser, page)
+
+
+def test_a_loss_is_shown_and_acknowledged(node, browser: Browser) -> None:
+    sedge = Sedge(node)
+    sedge.run("topic", "create", "t")
+    sedge.run("produce", "t", stdin=b"read\nlost\n")
+    sedge.run("consume", "t", "-g", "late", "-n", "1")
+    sedge.run("topic", "purge", "t")
+    browser.open(node, "")
+    wait_for_rows(browser, "Losses", ["t", "1", "group 'late'"])
+    confirm(browser, "acknowledge")
+    browser.wait_for("The mesh is healthy")

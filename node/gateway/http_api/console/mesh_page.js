@@ -1,23 +1,19 @@
 // The front page: health, free disk, lagging groups, the nodes, and the moves under way.
 
 import { address } from "./address.js";
-import { get, getList, getMetrics } from "./api.js";
+import { change, get, getList, getMetrics } from "./api.js";
 import { html, update } from "./dom.js";
 import * as format from "./format.js";
 import { condition, nodeRoles, replicationLinks } from "./mesh_model.js";
 import { meshPicture } from "./mesh_picture.js";
+import { isAdmin } from "./permissions.js";
 import { plot, sparkline } from "./plot.js";
-import { badge, bar, internalLast, link, listLimit, table } from "./widgets.js";
+import { actionButton, advice, badge, bar, confirmDialog, internalLast, link, listLimit, onActions, table } from "./widgets.js";
 
 const MAX_SUBJECTS = 6;
 const MAX_LAGGING_GROUPS = 5;
 /** The metrics of a large node are long, and a disk fills slowly. */
 const DISK_REFRESH_MS = 10_000;
-
-/** Sets the commands that advice quotes in backticks as code. @param {string} message */
-function advice(message) {
-  return format.visible(message).split("`").map((part, index) => (index % 2 === 1 ? html("code", {}, part) : part));
-}
 
 /** One item for each kind, because a dead node can cause thousands of problems. @param {object[]} problems */
 function problemItems(problems, tone) {
@@ -36,6 +32,24 @@ function healthCard({ healthy, problems, notes = [] }) {
   return html("section", { class: `card health ${healthy ? "good" : "bad"}` },
     html("h2", { role: "status" }, healthy ? "The mesh is healthy" : "The mesh needs attention"),
     items.length > 0 && html("ul", {}, items));
+}
+
+/** @param {object[]} losses @param {boolean} mayChange */
+function lossTable(losses, mayChange) {
+  return table("Losses", [
+    { title: "Of", cell: (each) => format.visible(each.topic || each.subject) },
+    { title: "Records", numeric: true, cell: (each) => (each.records > 0 ? format.count(each.records) : "unknown") },
+    { title: "For", cell: (each) => format.visible(each.reader || "all readers") },
+    { title: "Cause", cell: (each) => advice(each.message) },
+    mayChange && { title: "Change", numeric: true, cell: ({ id }) =>
+      id && actionButton("acknowledge", "Acknowledge", { class: "small", "data-id": id, "aria-label": `Acknowledge loss ${id}` }) },
+  ].filter(Boolean), losses);
+}
+
+/** @param {string} id */
+function acknowledgeLoss(id) {
+  confirmDialog("Acknowledge this loss?", "The records stay lost, and health no longer reports them.", "Acknowledge",
+    () => change("DELETE", ["losses", id], {}));
 }
 
 /** @param {Record<string, string>} labels */
@@ -112,11 +126,13 @@ export function meshPage(session, history) {
       getList("groups", "group").catch(() => null),
       diskMetrics(),
     ]);
+    const listed = health.healthy ? null : await get(["losses"]).catch(() => null);
     if (topics) history.addTopics(topics.items);
     for (const group of groups?.items ?? []) history.add(`lag:${group.group}`, group.lag);
     const roles = nodeRoles(cluster.nodes, topics?.items ?? [], health.problems);
     update(element,
       healthCard(health),
+      listed?.losses.length > 0 && [html("h2", {}, "Losses"), lossTable(listed.losses, isAdmin(session))],
       html("div", { class: "overview" },
         html("figure", { class: "card picture" }, meshPicture(roles, replicationLinks(topics?.items ?? [])),
           html("figcaption", { class: "hint" }, topics
@@ -132,5 +148,6 @@ export function meshPage(session, history) {
       moves.count > 0 && [html("h2", {}, format.plural(moves.count, "move")), table("Moves", MOVE_COLUMNS, internalLast(moves.moves))],
       listLimit("topics", topics?.more));
   }
+  onActions(element, { acknowledge: ({ id }) => acknowledgeLoss(id) });
   return { title: "Mesh", element, refresh };
 }
