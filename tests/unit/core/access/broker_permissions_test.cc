@@ -51,6 +51,10 @@ std::vector<PermissionRow> site_and_device_rows() {
         {ExpectSitesRequest{{"far*", 60'000}}, "a"},
         {ForgetSiteRequest{"oslo"}, "a"},
         {ListMqttClientsRequest{}, "ap"},
+        {ListLossesRequest{}, "apnM"},
+        {AcknowledgeLossesRequest{}, "apM", bad_request},
+        {FindSlowestGroupsRequest{"plant.t"}, "apnM", ok, true},
+        {NotePositionsRequest{}, kValidPrincipals, bad_request},
     };
 }
 
