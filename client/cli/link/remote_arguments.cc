@@ -148,7 +148,7 @@ void add_remote_options(CLI::App& command, RemoteArguments& arguments) {
                "Keep to the limits of this service");
     add_option(system, "--remote-client-id", options.client_id, "ID", "MQTT's client id, or Kafka's transactional id");
     add_option(system, "--remote-mechanism", options.mechanism, "NAME",
-               "Kafka's PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512 (default: each in turn)");
+               "Kafka's PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512 (default: each in turn, but PLAIN only over TLS)");
     add_option(system, "--mqtt-version", options.mqtt_version, "3.1.1|5", "Default: 5 if the broker speaks it");
     add_option(system, "--message-rate", options.message_rate, "N", "The most MQTT messages to push in a second")
         ->transform(whole_number());

@@ -428,6 +428,16 @@ def test_each_mistake_in_the_login_is_named_and_can_be_mended(site, secured, cer
     expect(site, secured, topic, values)
 
 
+def test_without_tls_a_password_is_sent_only_if_plain_is_named(site, secured):
+    values = prepare(site, secured, topic := "oslo.clear")
+    options = ["--push", topic, "--remote-user", "oslo"]
+    link(site, plain(secured), *options, password="wrong")
+    refusal = wait_stalled(site, LINK, "not_authorized")["stall"]["message"]
+    assert "wrong for SCRAM-SHA-256; PLAIN would" in refusal and "--remote-mechanism PLAIN" in refusal
+    link(site, plain(secured), *options, "--remote-mechanism", "PLAIN", password=PASSWORD)
+    expect(site, secured, topic, values)
+
+
 def test_a_missing_permission_is_named(site, secured, certificates):
     prepare(site, secured, "bergen.readings")
     push_securely(site, secured, "bergen.readings", "--remote-ca", certificates.ca)

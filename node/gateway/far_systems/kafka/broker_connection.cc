@@ -47,15 +47,21 @@ std::string kafka_user_of(const RemoteOptions& options) {
     return options.user.empty() ? std::string(remote_profile(options.profile).user) : options.user;
 }
 
+// PLAIN sends the password itself, and without TLS anybody on the line could provoke it by refusing SCRAM.
+bool may_try_plain(const LinkDefinition& link) { return split_remote(link.remotes.front()).uses_tls; }
+
 }  // namespace
 
 BrokerConnection::BrokerConnection(BrokerAccess& access, std::string endpoint)
     : access_(access), endpoint_(std::move(endpoint)), user_(kafka_user_of(access.context.link.remote)) {
     const RemoteOptions& options = access.context.link.remote;
-    mechanisms_ = {"SCRAM-SHA-512", "SCRAM-SHA-256", std::string(kPlainMechanism)};
+    mechanisms_ = {"SCRAM-SHA-512", "SCRAM-SHA-256"};
+    if (may_try_plain(access.context.link)) {
+        if (!remote_profile(options.profile).user.empty()) mechanisms_.clear();
+        mechanisms_.emplace_back(kPlainMechanism);
+    }
     std::stable_partition(mechanisms_.begin(), mechanisms_.end(),
                           [&](const std::string& each) { return each == access.mechanism; });
-    if (!remote_profile(options.profile).user.empty()) mechanisms_ = {std::string(kPlainMechanism)};
     if (!options.mechanism.empty()) mechanisms_ = {options.mechanism};
     dial();
 }
@@ -208,6 +214,9 @@ void BrokerConnection::on_mechanisms(const KafkaFields& response) {
     };
     if (error_in(response) == KafkaError::illegal_sasl_state)
         return fail("not_authorized", "has no SASL on this port, but the link has a user");
+    const LinkDefinition& link = access_.context.link;
+    withholds_plain_ =
+        link.remote.mechanism.empty() && !may_try_plain(link) && !is_missing(std::string(kPlainMechanism));
     if (!offered.empty())
         mechanisms_.erase(std::remove_if(mechanisms_.begin() + 1, mechanisms_.end(), is_missing), mechanisms_.end());
     if (error_in(response) != KafkaError::none)
@@ -246,8 +255,11 @@ void BrokerConnection::on_login_refused(const std::string& cause) {
     if (!cause.empty()) login_refusal_ = cause;
     mechanisms_.erase(mechanisms_.begin());
     must_reopen_ = !mechanisms_.empty();
-    if (!must_reopen_)
-        fail("not_authorized", "refuses the user '" + printable(excerpt(user_)) + "': " + login_refusal_);
+    if (must_reopen_) return;
+    const char* const advice = withholds_plain_ ? "; PLAIN would show the password to the network, so it needs "
+                                                  "kafkas:// or --remote-mechanism PLAIN"
+                                                : "";
+    fail("not_authorized", "refuses the user '" + printable(excerpt(user_)) + "': " + login_refusal_ + advice);
 }
 
 void BrokerConnection::on_ready() {

@@ -94,6 +94,7 @@ class BrokerConnection {
     std::vector<std::string> mechanisms_;  // that are left to try; the first is being tried
     std::unique_ptr<ScramLogin> scram_;
     std::string login_refusal_;
+    bool withholds_plain_ = false;  // which the broker offers
 
     std::optional<std::uint64_t> quiet_since_ms_;
     std::uint64_t bytes_moved_ = 0, throttled_until_ms_ = 0;
