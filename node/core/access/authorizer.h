@@ -54,6 +54,9 @@ class Authorizer {
     std::uint64_t user_of(const ConnectionId& from) const;
     // The permissions of such a user; none if it is unknown. It searches all users.
     Viewer viewer_of_user(std::uint64_t user) const;
+    // As in UserDirectory.
+    bool is_removed(std::uint64_t user) const { return users_.removed().contains(user); }
+    std::uint64_t removals() const { return users_.removals(); }
     Quota quota_of(const ConnectionId& from) const { return users_.quota_of(from.principal); }
 
     // For a request that has waited, and whose permission may have been removed since. `request` is the API's name.

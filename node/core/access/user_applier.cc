@@ -1,22 +1,39 @@
 #include "node/core/access/user_applier.h"
 
 #include <algorithm>
+#include <map>
 
 #include "node/core/access/user_forgetting.h"
 
 namespace sedge::node {
+namespace {
+
+bool adds_user(const RegisterKey& key, const RegisterValue& before, const RegisterValue& after) {
+    if (!user_of_register(key)) return false;
+    const std::optional<User> earlier = decode_user_record(before).value_or(UserRecord{}).user;
+    const std::optional<User> present = decode_user_record(after).value_or(UserRecord{}).user;
+    return present && (!earlier || !may_be_same_user(earlier->id, present->id));
+}
+
+}  // namespace
 
 void UserApplier::load(Now now) {
+    Registers& registers = cluster_.registers();
+    registers.mark_tentative_if(adds_user);
     confirm_from_ms_ = now.monotonic_ms + kConfirmAfterMs;
-    for (const auto& [key, record] : cluster_.registers().memory()) {
+    for (const auto& [key, record] : registers.memory()) {
         if (record.value.empty() || !user_of_register(key)) continue;
-        apply(key, record.value);
+        if (record.is_tentative) {
+            registers.confirm_now(now.monotonic_ms, key);
+        } else {
+            apply(key, record.value);
+        }
         unconfirmed_.insert(key);
     }
 }
 
 void UserApplier::on_user_register(const RegisterKey& key, ByteView value) {
-    apply(key, value);
+    apply_chosen(key, value);
     unconfirmed_.erase(key);
     void_.erase(key);
     cluster_.registers().remember(key);
@@ -27,6 +44,11 @@ void UserApplier::apply(const RegisterKey& key, ByteView value) {
     if (const auto name = user_of_register(key)) {
         users_.update(*name, decode_user_record(value).value_or(UserRecord{}).user);
     }
+}
+
+void UserApplier::apply_chosen(const RegisterKey& key, ByteView value) {
+    apply(key, value);
+    if (const auto name = user_of_register(key)) users_.set_removed(*name, !users_.all().contains(*name));
 }
 
 std::uint64_t UserApplier::next_tick_ms() const {
@@ -49,6 +71,9 @@ void UserApplier::on_floor(Now now) {
     // An only voter has void users only on an older disk. Its peers need time to report the living ones.
     void_from_ms_ = now.monotonic_ms + (registers.is_only_voter() ? kConfirmAfterMs : 0);
     if (unconfirmed_.empty()) confirm_from_ms_ = now.monotonic_ms + kConfirmAfterMs;
+    for (const auto& [hash, name] : std::map(users_.removed())) {
+        if (registers.known(user_register(name)) == nullptr) users_.set_removed(name, false);
+    }
     std::vector<RegisterKey> keys = unknown_stored_users(registers);
     for (const auto& [name, user] : users_.all()) keys.push_back(user_register(name));
     for (RegisterKey& key : keys) {
@@ -79,7 +104,7 @@ void UserApplier::confirm(Now now, const RegisterKey& key) {
 void UserApplier::on_empty(const RegisterKey& key) {
     Registers& registers = cluster_.registers();
     if (registers.known(key) != nullptr) return;
-    apply(key, {});
+    apply_chosen(key, {});
     registers.discard_void(key);
     if (stores_valid_value(registers, key)) unconfirmed_.insert(key);
 }

@@ -3,7 +3,8 @@
 // older value from a peer that was away (see Registers::remember()).
 //
 // A voter's disk may also hold a value that was accepted but never chosen. So a restored value counts as unconfirmed
-// until the node learns the chosen one, and the node asks the voters if no peer reports it.
+// until the node learns the chosen one, and the node asks the voters if no peer reports it. A value that adds a user is
+// stored as tentative, and counts only once it is known to be chosen, because a rival may still win the name.
 //
 // A node that has missed a round of forgetting holds void values, of living and of removed users alike. It asks the
 // voters about these at once, and drops each user whose register is empty.
@@ -36,6 +37,7 @@ class UserApplier final : public Part {
 
   private:
     void apply(const RegisterKey& key, ByteView value);
+    void apply_chosen(const RegisterKey& key, ByteView value);
     void on_floor(Now now);
     void confirm(Now now, const RegisterKey& key);
     void on_empty(const RegisterKey& key);

@@ -60,6 +60,14 @@ void UserDirectory::update_permissions(const Entry& entry) {
     if (user.key) revoked_.insert({Principal::Kind::user, user.credential});
 }
 
+void UserDirectory::set_removed(std::string_view name, bool is_removed) {
+    if (!is_removed) {
+        removed_.erase(owner_hash(name));
+    } else if (removed_.emplace(owner_hash(name), name).second) {
+        ++removals_;
+    }
+}
+
 void UserDirectory::set_invitations(InvitationKeys keys) {
     if (keys == invitations_) return;
     invitations_ = std::move(keys);

@@ -45,6 +45,13 @@ class UserDirectory {
     // The principals that have lost their key or a permission since the last call.
     std::set<Principal> take_revoked() { return std::exchange(revoked_, {}); }
 
+    // Notes whether the voters have chosen that the name has no user. A user that this node merely lacks may be new.
+    void set_removed(std::string_view name, bool is_removed);
+    // The names of the removed users, by owner_hash(), until the mesh forgets them.
+    const std::map<std::uint64_t, std::string>& removed() const { return removed_; }
+    // Rises whenever removed() gains a name.
+    std::uint64_t removals() const { return removals_; }
+
     // Includes kEveryUser, if that has permissions or quotas.
     const Users& all() const { return users_; }
     std::size_t count() const { return users_.size() - users_.count(kEveryUser); }
@@ -110,6 +117,8 @@ class UserDirectory {
     InvitationKeys invitations_;
     std::uint64_t version_ = 0;
     std::set<Principal> revoked_;
+    std::map<std::uint64_t, std::string> removed_;
+    std::uint64_t removals_ = 0;
 };
 
 }  // namespace sedge::node

@@ -12,6 +12,10 @@ Acceptor::Outcome Acceptor::handle(const AcceptorRequest& request) {
     return on_fence(std::get<Fence>(request));
 }
 
+void Acceptor::set_tentative(const RegisterKey& key, bool is_tentative) {
+    if (const auto found = records_.find(key); found != records_.end()) found->second.is_tentative = is_tentative;
+}
+
 void Acceptor::forget(const RegisterKey& key, std::uint64_t floor) {
     AcceptorRecord& record = records_.at(key);
     if (record.promised.counter > floor) {

@@ -18,6 +18,7 @@ struct AcceptorRecord {
     Ballot promised;
     Ballot accepted;
     RegisterValue value;
+    bool is_tentative = false;  // see Registers::mark_tentative_if(); it plays no part in the votes
 };
 
 class Acceptor {
@@ -34,6 +35,8 @@ class Acceptor {
 
     Outcome handle(const AcceptorRequest& request);
 
+    // Does nothing without a record.
+    void set_tentative(const RegisterKey& key, bool is_tentative);
     // Drops the register's value, and its promise unless that is above the ballot counter `floor`.
     void forget(const RegisterKey& key, std::uint64_t floor);
 

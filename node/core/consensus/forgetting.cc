@@ -72,7 +72,7 @@ void Registers::Forgetting::sweep() {
 void Registers::Forgetting::discard_void(const RegisterKey& key) {
     const auto own = s_.acceptor.records().find(key);
     if (own == s_.acceptor.records().end() || own->second.value.empty() || !is_void(key, own->second.accepted)) return;
-    s_.output.entries.push_back(record_entry({key, own->second.promised, {}, {}}));
+    add_record_entries({key, own->second.promised, {}, {}}, s_.output.entries);
     s_.acceptor.forget(key, floor_of(key));
 }
 
@@ -127,7 +127,7 @@ void Registers::Forgetting::force(const std::map<RegisterKey, RegisterValue>& va
     const Ballot ballot{forced.forced_floor() + 1, s_.id, s_.options.start_nonce};
     const auto store = [&](const RegisterKey& key, const RegisterValue& value) {
         AcceptorRecord record{key, ballot, ballot, value};
-        s_.output.entries.push_back(record_entry(record));
+        add_record_entries(record, s_.output.entries);
         s_.acceptor.restore(std::move(record));
     };
     s_.chosen_voters = {ballot, {}};

@@ -265,11 +265,14 @@ void Registers::State::remember(const RegisterKey& key) {
     const auto own = acceptor.records().find(key);
     AcceptorRecord record = own == acceptor.records().end() ? AcceptorRecord{key, {}, {}, {}} : own->second;
     const bool has_value = record.value == found->second.value && !forgetting.is_void(key, record.accepted);
-    if (record.accepted >= found->second.ballot || has_value) return;
-    record.promised = std::max(record.promised, found->second.ballot);
-    record.accepted = found->second.ballot;
-    record.value = found->second.value;
-    output.entries.push_back(record_entry(record));
+    if (has_value ? !record.is_tentative : record.accepted >= found->second.ballot) return;
+    if (!has_value) {
+        record.promised = std::max(record.promised, found->second.ballot);
+        record.accepted = found->second.ballot;
+        record.value = found->second.value;
+    }
+    record.is_tentative = false;
+    add_record_entries(record, output.entries);
     acceptor.restore(std::move(record));
 }
 

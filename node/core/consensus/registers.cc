@@ -10,13 +10,16 @@
 
 namespace sedge::node {
 
+namespace {
+
+// An empty record with this prefix marks the record before it as tentative. Every storage format can hold that.
+constexpr std::string_view kTentativePrefix = "tentative/";
+
 JournalEntry record_entry(const AcceptorRecord& record) {
     Buffer payload;
     encode_acceptor_record(record, payload);
     return {EntryType::acceptor_record, {}, {}, SharedBytes::take(std::move(payload))};
 }
-
-namespace {
 
 JournalEntry fence_entry(std::uint64_t number, const ChosenValue& voters) {
     Buffer payload;
@@ -25,6 +28,20 @@ JournalEntry fence_entry(std::uint64_t number, const ChosenValue& voters) {
 }
 
 }  // namespace
+
+void add_record_entries(const AcceptorRecord& record, std::vector<JournalEntry>& out) {
+    out.push_back(record_entry(record));
+    if (record.is_tentative) out.push_back(record_entry({RegisterKey(kTentativePrefix) + record.key, {}, {}, {}}));
+}
+
+bool is_tentative_vote(Registers::VoteTest test, const Acceptor& acceptor, const std::map<RegisterKey, ChosenValue, std::less<>>& known,
+                       const RegisterKey& key, const RegisterValue& value) {
+    if (test == nullptr) return false;
+    if (const auto chosen = known.find(key); chosen != known.end() && chosen->second.value == value) return false;
+    const auto own = acceptor.records().find(key);
+    if (own == acceptor.records().end()) return test(key, {}, value);
+    return own->second.is_tentative || test(key, own->second.value, value);
+}
 
 Registers::Registers(Options options, std::uint64_t seed) : state_(std::make_unique<State>(std::move(options), seed)) {}
 Registers::~Registers() = default;
@@ -47,7 +64,11 @@ bool Registers::restore_entry(EntryType type, ByteView payload) {
             auto record = decode_acceptor_record(payload);
             if (!record) return false;
             s.counter = std::max(s.counter, record->promised.counter);
-            s.acceptor.restore(std::move(*record));
+            if (record->key.starts_with(kTentativePrefix)) {
+                s.acceptor.set_tentative(record->key.substr(kTentativePrefix.size()), true);
+            } else {
+                s.acceptor.restore(std::move(*record));
+            }
             return true;
         }
         case EntryType::acceptor_fence: {
@@ -70,7 +91,7 @@ std::vector<JournalEntry> Registers::checkpoint_entries() const {
     if (s.id == AcceptorId{}) return out;
     out.push_back({EntryType::acceptor_made, {}, {}, encode_number(s.id.value)});
     out.push_back(fence_entry(s.acceptor.fence(), s.chosen_voters));
-    for (const auto& [key, record] : s.acceptor.records()) out.push_back(record_entry(record));
+    for (const auto& [key, record] : s.acceptor.records()) add_record_entries(record, out);
     return out;
 }
 
@@ -88,7 +109,7 @@ void Registers::start(std::uint64_t now_ms, bool founds) {
         AcceptorRecord record{std::string(kVotersKey), chosen.ballot, chosen.ballot, chosen.value};
         s.acceptor.restore(record);
         s.acceptor.restore_fence(first.number);
-        s.output.entries.push_back(record_entry(record));
+        add_record_entries(record, s.output.entries);
         s.learn(now_ms, std::string(kVotersKey), chosen, false);
     } else if (s.voters.number != 0) {
         s.know(std::string(kVotersKey), s.chosen_voters);
@@ -272,7 +293,11 @@ void Registers::State::on_call(std::uint64_t now_ms, NodeId from, const Acceptor
     // A round of forgetting reads users that may have no record yet, and it is what frees the keys.
     const bool is_full = acceptor.records().size() >= options.max_keys * (voters.forgets_users ? 2 : 1);
     if (key != nullptr && is_full && *key != kVotersKey && !acceptor.records().contains(*key)) return;
+    const auto* vote = std::get_if<Accept>(&call.request);
+    // The vote of an only voter chooses the value.
+    const bool is_tentative = vote != nullptr && !is_only_voter() && is_tentative_vote(makes_tentative, acceptor, known, vote->key, vote->value);
     Acceptor::Outcome outcome = acceptor.handle(call.request);
+    if (vote != nullptr && outcome.changed) acceptor.set_tentative(vote->key, outcome.changed->is_tentative = is_tentative);
     if (auto* fenced = std::get_if<Fenced>(&outcome.reply)) forgetting.drop_unneeded(*fenced);
     store(now_ms, outcome);
     Buffer payload;
@@ -285,7 +310,7 @@ void Registers::State::store(std::uint64_t now_ms, const Acceptor::Outcome& outc
     if (!outcome.changed) return;
     const AcceptorRecord& record = *outcome.changed;
     counter = std::max(counter, record.promised.counter);
-    output.entries.push_back(record_entry(record));
+    add_record_entries(record, output.entries);
     if (!is_doubtful(record)) return trust(record.key);
     if (record.accepted != record.promised) return;
     const std::uint64_t after_ms = scaled_timeout_ms(register_limits::kDoubtAfterMs, quorum_round_trip_ms(), RoundTrips::stall);
@@ -423,6 +448,8 @@ std::uint64_t Registers::used_bytes(std::uint64_t most_bytes) const {
 }
 
 void Registers::remember(const RegisterKey& key) { state_->remember(key); }
+
+void Registers::mark_tentative_if(VoteTest test) { state_->makes_tentative = test; }
 
 const RegisterValue* Registers::remembered(const RegisterKey& key) const {
     const auto found = state_->acceptor.records().find(key);

@@ -104,6 +104,10 @@ class Registers {
     std::uint64_t used_bytes(std::uint64_t most_bytes) const;
     // Stores what is known of the register, so that no rumour of an older value is believed after a restart, be this node a voter or not.
     void remember(const RegisterKey& key);
+    // A vote for which `test` is true is stored as tentative, and so are the later ones for that register, until remember() finds the
+    // stored value chosen. After a restart, memory() thus tells whether such a change is known to have happened.
+    using VoteTest = bool (*)(const RegisterKey& key, const RegisterValue& before, const RegisterValue& after);
+    void mark_tentative_if(VoteTest test);
     // What this node's disk holds of it, if that is known to be chosen or nothing newer is known. nullptr: nothing.
     const RegisterValue* remembered(const RegisterKey& key) const;
     // All that it holds, chosen or only accepted.

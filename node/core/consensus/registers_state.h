@@ -146,12 +146,16 @@ struct Registers::State {
     std::map<RegisterKey, std::uint64_t> doubts;                 // due when
     std::set<std::pair<std::uint64_t, RegisterKey>> doubts_due;  // the same, by time
     std::size_t doubts_under_way = 0;
+    VoteTest makes_tentative = nullptr;
     Forgetting forgetting{*this};
     Output output;
     RegisterChecks checks{options.start_nonce, homes, output.messages};
 };
 
-JournalEntry record_entry(const AcceptorRecord& record);
+void add_record_entries(const AcceptorRecord& record, std::vector<JournalEntry>& out);
+// Ask before the acceptor takes the value. `test` may be null.
+bool is_tentative_vote(Registers::VoteTest test, const Acceptor& acceptor, const std::map<RegisterKey, ChosenValue, std::less<>>& known,
+                       const RegisterKey& key, const RegisterValue& value);
 
 namespace register_limits {
 inline constexpr std::size_t kReadsUnderWay = 64;

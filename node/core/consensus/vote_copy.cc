@@ -126,7 +126,8 @@ void Registers::State::adopt_vote(std::uint64_t now_ms, const RegisterKey& key, 
     } else if (accepted.ballot <= own->second.accepted || accepted.ballot < own->second.promised) {
         return;
     }
-    AcceptorRecord record{key, accepted.ballot, accepted.ballot, accepted.value};
+    AcceptorRecord record{key, accepted.ballot, accepted.ballot, accepted.value,
+                          is_tentative_vote(makes_tentative, acceptor, known, key, accepted.value)};
     acceptor.restore(record);
     store(now_ms, {{}, false, std::move(record)});
 }

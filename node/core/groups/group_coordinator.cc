@@ -500,6 +500,19 @@ GroupCoordinator::Output GroupCoordinator::on_tick(std::uint64_t now_ms, GroupRo
     return store_.end_call();
 }
 
+GroupCoordinator::Output GroupCoordinator::end_sessions_of(std::uint64_t now_ms, const ClassicCoordinator::UserTest& is_removed) {
+    store_.begin_call({});
+    for (auto& [key, session] : sessions_) {
+        const GroupMember* member = store_.group(key.first).members.find(key.second);
+        if (member == nullptr || !is_removed(member->owner)) continue;
+        if (const auto waiting = std::exchange(session.waiting, std::nullopt)) store_.reject(waiting->from, unknown_group_member(key.first));
+        wake_at(session.ends_ms = now_ms);
+    }
+    classic_.end_sessions_of(now_ms, is_removed);
+    wake_for_parts();
+    return store_.end_call();
+}
+
 void GroupCoordinator::look_at_sessions(std::uint64_t now_ms) {
     std::map<std::string, std::vector<std::string>> silent;  // by group
     for (auto& [key, session] : sessions_) {

@@ -60,6 +60,8 @@ class GroupCoordinator {
     Output on_request(std::uint64_t now_ms, Asker from, const RequestBody& request, GroupRoom room);
     // Puts out who has been silent for too long, answers who has waited for long enough, and follows the topics.
     Output on_tick(std::uint64_t now_ms, GroupRoom room);
+    // Ends the sessions of these users' members, so that the next tick removes them.
+    Output end_sessions_of(std::uint64_t now_ms, const ClassicCoordinator::UserTest& is_removed);
     std::uint64_t next_tick_ms() const {
         return has_followed_topics() ? next_tick_ms_ : std::min(next_tick_ms_, last_tick_ms_ + kTickMs);
     }

@@ -214,6 +214,10 @@ void GroupLog::replay(const std::vector<SharedBytes>& frames) {
 
 void GroupLog::on_request(Now now, Topic& topic, const ConnectionId& from, const Request& request) {
     assert(term_.is_loaded);
+    // The client's node has yet to hear of the removal, or this node of a new user with that name.
+    if (authorizer_.is_removed(from.stamp.user))
+        return responder_.reject(from, request.correlation_id,
+                                 {ErrorCode::busy, "the coordinator knows this user as removed; try again"});
     if (Status status = check_owners(from.stamp, request.body); !status.ok()) {
         authorizer_.report_refusal(from, api_name(request.body), status);
         return responder_.reject(from, request.correlation_id, std::move(status));
@@ -483,7 +487,11 @@ void GroupLog::on_tick(Now now) {
     Topic& topic = *catalogue_.find(term_.log.topic);
     if (!load(now, topic)) return;
     if (voters_->listing().is_done(term_.topics_listed)) term_.coordinator->on_topics_confirmed();
-    if (now.monotonic_ms >= term_.coordinator->next_tick_ms()) {
+    if (std::exchange(term_.removals, authorizer_.removals()) != authorizer_.removals()) {
+        const auto is_removed = [this](std::uint64_t user) { return authorizer_.is_removed(user); };
+        carry_out(now, topic, term_.coordinator->end_sessions_of(now.monotonic_ms, is_removed));
+    }
+    if (term_.is_loaded && now.monotonic_ms >= term_.coordinator->next_tick_ms()) {
         GroupRoom capacity = ensure_capacity(now, topic, RoomFor::sharing);
         carry_out(now, topic, term_.coordinator->on_tick(now.monotonic_ms, std::move(capacity)));
     }
@@ -499,6 +507,7 @@ std::uint64_t GroupLog::next_tick_ms() const {
     if (!has_coordinator()) return UINT64_MAX;
     const std::uint64_t deadline_ms = responses_.next_deadline_ms();
     if (!lifecycle_.knows_all_topics()) return deadline_ms;
+    if (term_.is_loaded && term_.removals != authorizer_.removals()) return 0;
     if (term_.is_loaded)
         return std::min({deadline_ms, term_.coordinator->next_tick_ms(), term_.transactions->next_tick_ms()});
     return term_.read_id != 0 ? deadline_ms : std::min(deadline_ms, term_.next_read_ms);

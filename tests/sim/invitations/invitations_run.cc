@@ -53,15 +53,13 @@ class InvitationsRun {
         std::string name;
         PublicKey key{};
         bool has_asked = false;
-        bool is_too_late = false;                 // it first asked after the deletion was acknowledged
-        bool was_user = false;                    // a node has said so
-        std::vector<std::uint64_t> first_runs{};  // the nodes' nonces when it first asked
+        bool is_too_late = false;  // it first asked after the deletion was acknowledged
+        bool was_user = false;     // a node has said so
         bool may_be_removed = false, is_removed = false;
     };
 
     void dial_later(Invitee& invitee);
     void dial(Invitee& invitee);
-    void note_admission(Invitee& invitee, std::size_t node);
     void note_user(Invitee& invitee);
     void disturb();
     void remove(Invitee& invitee);
@@ -108,12 +106,9 @@ void InvitationsRun::dial(Invitee& invitee) {
         return dial_later(invitee);
     const node::Broker& broker = hub_.node(node).broker();
     const auto guest = broker.authenticate(kInvitationKey);
-    if (broker.authenticate(invitee.key)) note_admission(invitee, node);
+    if (broker.authenticate(invitee.key)) note_user(invitee);
     if (broker.authenticate(invitee.key) || !guest) return dial_later(invitee);
-    if (!std::exchange(invitee.has_asked, true)) {
-        invitee.is_too_late = is_deleted_;
-        for (std::size_t each = 0; each < hub_.size(); ++each) invitee.first_runs.push_back(hub_.node(each).nonce());
-    }
+    if (!std::exchange(invitee.has_asked, true)) invitee.is_too_late = is_deleted_;
     time_.note(invitee.name + " enrols at n" + std::to_string(node + 1) + " with key " +
                std::to_string(invitee.key[0]));
     const std::string key = to_z85(invitee.key);
@@ -136,16 +131,11 @@ void InvitationsRun::dial(Invitee& invitee) {
     });
 }
 
-// A node that has restarted goes by its vote until it learns the chosen value, and a rival may still win the name.
-void InvitationsRun::note_admission(Invitee& invitee, std::size_t node) {
-    require(invitee.has_asked && !invitee.is_too_late, "a node admits a site that had no right to enrol");
-    if (hub_.node(node).nonce() == invitee.first_runs[node]) note_user(invitee);
-}
-
 void InvitationsRun::note_user(Invitee& invitee) {
     if (std::exchange(invitee.was_user, true)) return;
     time_.note(invitee.name + " is a user with key " + std::to_string(invitee.key[0]));
     time_.mark("enrolments");
+    require(invitee.has_asked, "a node admits a site that has not enrolled");
     require(!invitee.is_too_late, "a deleted invitation makes a user");
     require(++users_made_ <= uses_, "an invitation makes more users than it has uses");
 }

@@ -276,6 +276,17 @@ void ClassicCoordinator::renew_session(std::uint64_t now_ms, std::string_view gr
     if (found != members.end()) wake_at(session_of(group, member).ends_ms = now_ms + found->second.session_ms);
 }
 
+void ClassicCoordinator::end_sessions_of(std::uint64_t now_ms, const UserTest& is_removed) {
+    for (auto& [name, timers] : timers_) {
+        for (const auto& [id, member] : group_of(name).members) {
+            if (!is_removed(member.owner)) continue;
+            Session& session = timers.sessions.at(id);
+            end_wait(session, classic_error(classic_rebalancing()));
+            wake_at(session.ends_ms = now_ms);
+        }
+    }
+}
+
 Status ClassicCoordinator::leave(std::uint64_t now_ms, const GroupAsker& from, const LeaveGroupRequest& request) {
     if (!take_promised_id(request.group, request.member)) {
         const ClassicGroup& group = group_of(request.group);

@@ -41,6 +41,9 @@ class ClassicCoordinator {
     Status leave(std::uint64_t now_ms, const GroupAsker& from, const LeaveGroupRequest& request);
     // Does nothing if there is no such member.
     void renew_session(std::uint64_t now_ms, std::string_view group, std::string_view member);
+    // The next tick removes the members of these users, which are given as in member_owner.h.
+    using UserTest = std::function<bool(std::uint64_t user)>;
+    void end_sessions_of(std::uint64_t now_ms, const UserTest& is_removed);
 
     void on_tick(std::uint64_t now_ms);
     std::uint64_t next_tick_ms() const { return next_tick_ms_; }

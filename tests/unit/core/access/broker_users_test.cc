@@ -213,19 +213,38 @@ TEST_CASE("a user keeps its id, and the voters tell it from a namesake", "[broke
     CHECK(MeshShell::error(mesh.await(mesh.send(2, request))) == ErrorCode::not_leader);
 }
 
-TEST_CASE("a user that only a minority has stored does not stay after a restart", "[broker_users]") {
+TEST_CASE("a user that only a minority has stored does not count after a restart", "[broker_users]") {
     SecuredMesh mesh(3);
     mesh.add_user("ann");
+    if (GENERATE(false, true)) {  // the name has had a user before
+        mesh.add_user("ghost");
+        mesh.administer(RemoveUserRequest{"ghost"});
+        mesh.pass(5);
+    }
     mesh.send(0, AddUserRequest{"ghost"});
     mesh.pass(1);  // the first phase has reached the voters, and the second will not
     mesh.cut = {{0, 1}, {0, 2}};
     mesh.pass(20);
     mesh.isolate(0);
-    mesh.restart(0);
-    REQUIRE(mesh.users_at(0).size() == 2);
-    REQUIRE(MeshShell::error(mesh.ask(1, RemoveUserRequest{"ghost"})) == ErrorCode::unknown_user);
+    for (int restarts = 0; restarts < 2; ++restarts) {  // the second start reads a checkpoint
+        mesh.restart(0);
+        CHECK(mesh.users_at(0).size() == 1);
+        mesh.pass(10);
+    }
+    const bool loses_the_name = GENERATE(false, true);
+    if (loses_the_name) {
+        const std::string key = to_z85(key_of("rival"));
+        mesh.administer(AddUserRequest{"ghost", key}, 1);
+    } else {
+        mesh.kill(2);  // every majority now has the vote of node 0
+    }
     mesh.cut.clear();
-    CHECK(mesh.until([&] { return mesh.users_at(0).size() == 1; }));
+    REQUIRE(mesh.until([&] { return mesh.users_at(0).size() == 2; }));
+    CHECK(mesh.broker(0).authenticate(key_of("rival")).has_value() == loses_the_name);
+    mesh.pass(10);
+    mesh.isolate(0);
+    mesh.restart(0);
+    CHECK(mesh.users_at(0).size() == 2);
 }
 
 TEST_CASE("a removal reaches a node that its proposer cannot reach", "[broker_users]") {

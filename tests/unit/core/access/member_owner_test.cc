@@ -1,4 +1,5 @@
 // A group's member belongs to the user who has joined as it, and shows other users no hidden topic.
+#include "node/core/access/member_owner.h"
 #include "node/core/access/consumer_protocol.h"
 #include "tests/unit/core/support/secured_mesh.h"
 
@@ -75,6 +76,45 @@ TEST_CASE("a classic member is not removed by another user, and shows it no hidd
     CHECK(as_text(mesh.group_as(mesh.worker, at).members.at(0).classic->metadata) == kMixedSubscription);
     CHECK(as_text(mesh.group_as(mesh.viewer, at).members.at(0).classic->metadata) == kOpenSubscription);
     CHECK(mesh.outcome(mesh.worker, at, LeaveGroupRequest{"g", member}) == ErrorCode::ok);
+}
+
+TEST_CASE("a removal ends the memberships of its user, and no others") {
+    const auto at = GENERATE(range<std::size_t>(0, 3));
+    const bool is_classic = GENERATE(false, true), restarts = GENERATE(false, true);
+    TwoUserMesh mesh;
+    const RequestBody join = is_classic ? RequestBody(classic_join(kOpenSubscription)) : RequestBody(join_as("m1"));
+    REQUIRE(mesh.outcome(mesh.worker, at, join) == ErrorCode::ok);
+    mesh.administer(RemoveUserRequest{"viewer"}, at);
+    mesh.pass(1'000);
+    CHECK(mesh.group_as(kAdminPrincipal, at).members.size() == 1);
+
+    mesh.administer(RemoveUserRequest{"worker"}, at);
+    for (std::size_t i = 0; restarts && i < 3; ++i) mesh.restart(i);
+    const auto has_members = [&] {
+        const TestAnswer answer = mesh.ask_as(kAdminPrincipal, at, DescribeGroupRequest{"g"});
+        return MeshShell::error(answer) != ErrorCode::unknown_group &&
+               !body_of<DescribeGroupResponse>(answer).members.empty();
+    };
+    mesh.pass(restarts ? 10'000 : 1'000);
+    CHECK_FALSE(has_members());
+
+    const Principal namesake = mesh.add_user(
+        "worker", {{Operation::read, ResourceKind::group, "g"}, {Operation::read, ResourceKind::topic, "open"}});
+    REQUIRE(mesh.outcome(namesake, at, join) == ErrorCode::ok);
+    mesh.pass(1'000);
+    CHECK(has_members());
+}
+
+TEST_CASE("a removed user cannot join through a node that has missed the removal") {
+    TwoUserMesh mesh;
+    REQUIRE(mesh.outcome(mesh.worker, 0, join_as("m1")) == ErrorCode::ok);
+    mesh.administer(RemoveUserRequest{"worker"});
+    mesh.pass(1'000);
+    mesh.stamp.user = owner_hash("worker");  // as such a node sends it; no user replaces the stamp
+    mesh.security.allows_plain = true;
+    for (std::size_t i = 0; i < 3; ++i) mesh.restart(i);
+    mesh.pass(10'000);
+    for (std::size_t at = 0; at < 3; ++at) CHECK(mesh.outcome({}, at, join_as("m2")) == ErrorCode::busy);
 }
 
 TEST_CASE("the leader of a classic group learns no hidden topic from the other members") {
