@@ -14,6 +14,7 @@
 #include "node/gateway/kafka/kafka_limits.h"
 #include "node/io/advertised_peer.h"
 #include "node/io/config/certificate_dates.h"
+#include "node/io/config/data_place.h"
 #include "node/io/connection_limits.h"
 #include "node/io/discovery.h"
 #include "node/io/gateway/zmq_plain_port.h"
@@ -142,6 +143,12 @@ Status Node::open() {
 
 Status Node::open_directory() {
     if (auto status = check_lmdb_layout(); !status.ok()) return status;
+    if (auto status = check_outlasts_reboot(config_.data_directory); !status.ok()) {
+        if (!config_.data_in_memory) return status;
+        log_warning("data_in_memory",
+                    {{"data", config_.data_directory},
+                     {"hint", "the directory is on tmpfs or ramfs: all records are lost at a reboot or power cut"}});
+    }
     auto directory = DataDirectory::open(config_.data_directory, config_.name);
     if (!directory.ok()) return directory.status();
     directory_ = std::make_unique<DataDirectory>(std::move(directory).value());
@@ -149,11 +156,6 @@ Status Node::open_directory() {
     set_latest_trusted_time(trusted_time_->wall_ms());
     if (const std::string& name = directory_->identity().node_name; name != config_.name) {
         log_info("name_kept", {{"name", name}, {"ignored", config_.name}});
-    }
-    if (is_in_memory(directory_->journal_path())) {
-        log_warning("data_in_memory",
-                    {{"data", config_.data_directory},
-                     {"hint", "the directory is on tmpfs or ramfs: all records are lost at a reboot or power cut"}});
     }
     return {};
 }
@@ -460,11 +462,13 @@ void Node::housekeeping(Now now) {
         quotas_.add_metrics(metrics);
         add_listener_metrics(now, metrics);
         add_operator_metrics(problems, disk_free_bytes, metrics);
-        std::string text = metrics_text(metrics);
+        const bool keeps_series =
+            config_.security.keys && config_.http_policy.monitoring != gateway::HttpPolicy::Monitoring::open;
+        std::string text = keeps_series && !broker_->wants_diagnostics() ? std::string() : metrics_text(metrics);
         if (broker_->wants_diagnostics()) {
             if (auto files = diagnostics_.collect(text)) broker_->on_diagnostics(std::move(*files));
         }
-        if (config_.http_policy.monitoring != gateway::HttpPolicy::Monitoring::guarded) metrics = std::vector<Metric>();
+        if (!keeps_series) metrics = std::vector<Metric>();
         std::string_view obstacle = broker_->obstacle(now);
         // The core cannot foresee every cause, such as a path that drops only large packets.
         if (obstacle.empty() &&

@@ -1,5 +1,6 @@
 # Alerting rules for Sedge. Name this file under `rule_files` in prometheus.yml, and scrape /metrics of every node
 # (client port + 79) in a job named "sedge". With several meshes, give each its own job whose name starts with "sedge".
+# A secured node shows the series of groups, links and sites only after a login (docs/reference/monitoring.md).
 groups:
   - name: sedge
     rules:

@@ -14,6 +14,8 @@ inline constexpr auto kCommandVariables =
 inline constexpr auto kDaemonVariables = std::to_array<std::string_view>({
     "SEDGE_CONFIG",
     "SEDGE_DATA",
+    "SEDGE_DATA_IN_MEMORY",
+    "SEDGE_OPEN",
     "SEDGE_LISTEN",
     "SEDGE_IPC_LISTEN",
     "SEDGE_ADVERTISE",

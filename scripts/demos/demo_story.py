@@ -70,7 +70,7 @@ class DemoNode:
         self.data = folder / name
         self.address = f"127.0.0.1:{free_base_port()}"
         self.command = [str(programs / "sedged"), "--data", str(self.data), "--listen", self.address, "--name", name,
-                        "--segment-bytes", "32MB",
+                        "--segment-bytes", "32MB", "--data-in-memory", "true",  # a temporary folder may be on tmpfs
                         "--mesh-secret", str(folder / "keys/mesh.key_secret"), "--admin-key", str(folder / "keys/admin.key")]
         for other in join:
             self.command += ["--join", other.address]

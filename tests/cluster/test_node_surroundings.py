@@ -89,9 +89,20 @@ def test_doubtful_settings_are_warnings(new_node, tmp_path):
         assert "SEDGE_NODES" not in text
 
 
-def test_a_data_directory_in_memory_is_a_warning(new_small_disk, new_node):
-    node = new_node(data=new_small_disk(128).path / "data").start()
-    assert node.stop() == 0
+def test_a_data_directory_in_memory_must_be_asked_for(new_small_disk, new_node, tmp_path):
+    memory = new_small_disk(128).path
+    (tmp_path / "linked").mkdir()
+    (tmp_path / "linked/journal").symlink_to(memory)
+    for data in (tmp_path / "linked", memory / "not/made/yet"):
+        node = new_node(data=data)
+        del node.environment["SEDGE_DATA_IN_MEMORY"]
+        # A service manager repeats a start that ends with 1, and a disk may be mounted late.
+        for refused, status in ((node.run_to_end(), 1), (node.run_to_end("--check"), 2)):
+            assert refused.returncode == status
+            assert "tmpfs" in refused.stderr and "--data-in-memory true" in refused.stderr
+    assert not list(memory.iterdir())
+    node.options = ["--data-in-memory", "true"]
+    assert node.start().stop() == 0
     assert "data_in_memory" in node.log()
 
 

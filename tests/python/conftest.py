@@ -45,7 +45,7 @@ class Node:
                    *([] if "--segment-bytes" in self.options else ["--segment-bytes", SEGMENT_BYTES]), *self.options]
         with open(self.directory / "log", "ab") as log:
             self.process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=log, text=True,
-                                            env={**os.environ, "SEDGE_CONFIG": "/dev/null"})
+                                            env={**os.environ, "SEDGE_CONFIG": "/dev/null", "SEDGE_DATA_IN_MEMORY": "true"})
         watchdog = threading.Timer(START_S, self.process.kill)
         watchdog.start()
         line = self.process.stdout.readline()

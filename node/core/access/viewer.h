@@ -27,6 +27,8 @@ struct Viewer {
         return is_unrestricted ||
                (!is_reserved_name(resource, name) && any_grants(permissions, std::nullopt, resource, name));
     }
+    // It has not logged in, so it may not even see the nodes.
+    bool is_stranger() const { return !is_unrestricted && user.empty(); }
     // Only the pattern "*" matches that name.
     bool may_see_all(ResourceKind resource) const { return may_see(resource, "*"); }
     // It takes a permission that names the topic of MQTT sessions, which grants nothing else.

@@ -11,10 +11,10 @@ namespace {
 
 using health_table::Names;
 
-// The values of these labels are nodes, numbers and fixed words.
+// The values of these labels are numbers and fixed words.
 constexpr auto kPublicLabels =
-    std::to_array<std::string_view>({"direction", "error", "kind", "lane", "limit", "metric", "node", "partition",
-                                     "port", "protection", "quota", "reason", "state", "status", "version"});
+    std::to_array<std::string_view>({"direction", "error", "kind", "lane", "limit", "metric", "partition", "port",
+                                     "protection", "quota", "reason", "state", "status", "version"});
 
 bool is_hidden_problem(const HealthProblem& problem, const Viewer& viewer) {
     if (viewer.may_see_all(ResourceKind::topic)) return false;
@@ -45,6 +45,7 @@ bool has_hidden_message(const HealthProblem& problem, const Viewer& viewer) {
 bool may_see_label(const Viewer& viewer, std::string_view label, std::string_view value) {
     if (label == "group") return viewer.may_see(ResourceKind::group, value);
     if (label == "user") return viewer.is_unrestricted || value == viewer.user;
+    if (label == "node") return !viewer.is_stranger();
     if (label == "topic" && viewer.may_see(ResourceKind::topic, value)) return true;
     return std::ranges::count(kPublicLabels, label) > 0 || viewer.may_see_all(ResourceKind::topic);
 }
@@ -74,6 +75,15 @@ ClusterHealthResponse visible_health(ClusterHealthResponse health, const Viewer&
                                    "there are losses that this user may not see; ask with the admin's key"});
     }
     return health;
+}
+
+std::vector<HealthProblem> nameless_problems(const std::vector<HealthProblem>& problems) {
+    std::vector<HealthProblem> kinds;
+    for (const HealthProblem& each : problems) {
+        if (std::ranges::count(kinds, each.kind, &HealthProblem::kind) == 0)
+            kinds.push_back({each.kind, "", "log in for the details"});
+    }
+    return kinds;
 }
 
 std::vector<Metric> visible_metrics(const std::vector<Metric>& metrics, const Viewer& viewer) {

@@ -14,6 +14,9 @@ namespace sedge::node {
 // ones that need action.
 ClusterHealthResponse visible_health(ClusterHealthResponse health, const Viewer& viewer);
 
+// For a stranger: each kind once, without its subjects and messages.
+std::vector<HealthProblem> nameless_problems(const std::vector<HealthProblem>& problems);
+
 // Leaves out the series whose labels name something hidden. An unknown label counts as the name of a topic, so that a
 // new metric reveals nothing by mistake.
 std::vector<Metric> visible_metrics(const std::vector<Metric>& metrics, const Viewer& viewer);

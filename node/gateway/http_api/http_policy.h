@@ -20,10 +20,15 @@ struct HttpPolicy {
         off,
     };
     // For /healthz and /metrics.
-    enum class Monitoring : std::uint8_t { open, guarded, off };
+    enum class Monitoring : std::uint8_t {
+        automatic,  // for everybody; with keys, they name only what the request's user may see
+        open,       // for everybody, with all names
+        guarded,    // as the API
+        off,
+    };
 
     Api api = Api::automatic;
-    Monitoring monitoring = Monitoring::open;
+    Monitoring monitoring = Monitoring::automatic;
     // The names that the node has by itself, besides IP addresses and localhost.
     std::vector<std::string> own_names{};
     // From --http-host, in lower case and perhaps with a port. They count as the node's names, and as its origins.
@@ -32,6 +37,10 @@ struct HttpPolicy {
     bool has_keys = false;
     bool has_tls = false;
     bool has_client_ca = false;
+
+    bool monitors_by_user() const {
+        return has_keys && (monitoring == Monitoring::automatic || monitoring == Monitoring::guarded);
+    }
 };
 
 // The other end of a connection.

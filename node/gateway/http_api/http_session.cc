@@ -124,8 +124,10 @@ void HttpSession::dispatch() {
     const std::string& path = head().path;
     const bool is_monitoring = is_monitoring_path(path) && policy_.monitoring != HttpPolicy::Monitoring::off;
     // A load balancer has no login, and /readyz names nothing.
-    if (is_monitoring && (policy_.monitoring == HttpPolicy::Monitoring::open || path == "/readyz"))
-        return serve_monitoring();
+    const bool offers_login = head().field("authorization") || peer_.certificate_name;
+    const bool needs_access =
+        policy_.monitoring == HttpPolicy::Monitoring::guarded || (policy_.monitors_by_user() && offers_login);
+    if (is_monitoring && (!needs_access || path == "/readyz")) return serve_monitoring();
     const bool is_api = path.starts_with("/api/");
     const bool is_console = path == "/" || path.starts_with("/console/");
     if (!is_monitoring && (is_api || is_console) && policy_.api == HttpPolicy::Api::off) {

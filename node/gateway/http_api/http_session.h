@@ -57,6 +57,8 @@ class HttpSession {
     bool has_api_request() const { return has_api_request_; }
     // Who has logged in on this connection; empty if nobody has.
     std::string_view user() const { return verified_ ? std::string_view(verified_->user) : std::string_view(); }
+    // Whether the present request has logged in. A proxy may send a stranger's request after a user's.
+    bool is_request_of_user() const { return credentials_ && credentials_ == verified_; }
     bool is_waiting_for_node() const { return state_ == State::login || state_ == State::call; }
     std::size_t buffered_bytes() const;
 

@@ -11,7 +11,9 @@
 #include "node/io/config/config_file.h"
 #include "node/io/config/config_help.h"
 #include "node/io/config/config_options.h"
+#include "node/io/config/data_place.h"
 #include "node/io/config/http_options.h"
+#include "node/io/config/security_options.h"
 #include "node/io/config/zmq_entries.h"
 #include "node/io/os/segment_size.h"
 #include "schema/util/closest_name.h"
@@ -196,6 +198,21 @@ std::string describe(const ConfigConflict& conflict, const NodeConfig& config,
     return out + ": " + std::string(conflict.remedy);
 }
 
+// Only for an invocation that starts a node, or asks whether one would start. A probe does not see the options of the
+// running node, such as its keys. Node::open() checks the data directory itself, because its disk may come late.
+Status check_start(const Invocation& invocation, const std::map<std::string_view, std::string>& origins) {
+    const NodeConfig& config = invocation.config;
+    const bool is_check = invocation.action == Invocation::Action::check;
+    if (!is_check && invocation.action != Invocation::Action::run) return {};
+    if (const auto conflict = find_unasked_listener(config))
+        return invalid_config(describe(*conflict, config, origins));
+    for (const gateway::ZmqEntry& entry : config.zmq_entries) {
+        if (const Status status = check_unasked_entry(entry, config); !status.ok())
+            return invalid_config(entry.origin + ": " + status.message);
+    }
+    return is_check && !config.data_in_memory ? check_outlasts_reboot(config.data_directory) : Status();
+}
+
 }  // namespace
 
 std::optional<std::string> process_environment(const std::string& name) {
@@ -256,6 +273,7 @@ Invocation read_invocation(const std::vector<std::string>& arguments, const Envi
         return usage_error(status.message);
     invocation.config.zmq_entries = std::move(file.zmq_entries);
     if (auto status = check_zmq_entries(invocation.config); !status.ok()) return usage_error(status.message);
+    if (auto status = check_start(invocation, origins); !status.ok()) return usage_error(status.message);
     if (invocation.action == Invocation::Action::check) invocation.output = in_force(invocation, origins);
     return invocation;
 }

@@ -23,6 +23,8 @@ namespace sedge::node {
 
 struct NodeConfig {
     std::string data_directory = "/var/lib/sedge";
+    bool data_in_memory = false;  // that directory may be on tmpfs or ramfs
+    bool open = false;            // without keys, the node may serve other machines
     HostPort listen{"127.0.0.1", 7701};
     std::optional<HostPort> peer_listen;    // default: listen's host, port + 1
     std::optional<HostPort> stream_listen;  // the peer address's host, listen's port + 2

@@ -26,12 +26,12 @@ and an environment variable (SEDGE_LOG_LEVEL). Options override variables, which
 Examples:
   Run a node for this machine on port 7701:
     sedged --data ./data
-  Serve other machines:
-    sedged --data /srv/sedge --listen 0.0.0.0:7701 --advertise edge1.local:7701
-  Form a mesh of three, with the same command on each machine:
-    sedged --listen 0.0.0.0 --join 10.0.0.1,10.0.0.2,10.0.0.3 --bootstrap-expect 3
+  Serve other machines, and let all of them in:
+    sedged --data /srv/sedge --listen 0.0.0.0:7701 --advertise edge1.local:7701 --open true
+  Form an open mesh of three, with the same command on each machine:
+    sedged --listen 0.0.0.0 --open true --join 10.0.0.1,10.0.0.2,10.0.0.3 --bootstrap-expect 3
   Join the mesh of another node:
-    sedged --data ./b --listen 10.0.0.2:7701 --name b --join 10.0.0.1:7701
+    sedged --data ./b --listen 10.0.0.2:7701 --open true --name b --join 10.0.0.1:7701
   Encrypt all connections and require keys (first: sedge security init keys):
     sedged --data ./data --mesh-secret keys/mesh.key_secret --admin-key keys/admin.key
   Print the effective configuration and exit:

@@ -328,8 +328,14 @@ const std::array kOptions{
     ConfigOption{"data", "--data", Kind::one, "DIR",
                  "the directory that holds everything the node must remember (default: /var/lib/sedge)", set_data,
                  [](const N& c) { return in_quotes(c.data_directory); }},
+    ConfigOption{"data_in_memory", "--data-in-memory", Kind::one, "true|false",
+                 "whether that directory may be on tmpfs or ramfs, where a reboot loses all records",
+                 set_flag<&N::data_in_memory>, show_flag<&N::data_in_memory>},
     ConfigOption{"listen", "--listen", Kind::one, "HOST:PORT", "where clients connect (default: 127.0.0.1:7701)",
                  set_listen, [](const N& c) { return in_quotes(to_string(c.listen)); }},
+    ConfigOption{"open", "--open", Kind::one, "true|false",
+                 "whether a node without --mesh-secret may serve other machines, which can then do everything",
+                 set_flag<&N::open>, show_flag<&N::open>},
     ConfigOption{"loopback", "--loopback", Kind::one, "true|false",
                  "whether a node that listens on a network address also serves clients and HTTP on 127.0.0.1",
                  set_flag<&N::loopback>, show_flag<&N::loopback>},
@@ -368,9 +374,10 @@ const std::array kOptions{
     ConfigOption{"http_hosts", "--http-host", Kind::list, "NAME",
                  "a further DNS name of the console and the API, as behind a proxy (repeatable)", add_http_host,
                  show_http_hosts, [](N& c) { c.http_policy.hosts.clear(); }},
-    ConfigOption{"http_monitoring", "--http-monitoring", Kind::one, "open|guarded|off",
-                 "who gets /healthz and /metrics; guarded: only those who get the API", set_http_monitoring,
-                 show_http_monitoring},
+    ConfigOption{"http_monitoring", "--http-monitoring", Kind::one, "auto|open|guarded|off",
+                 "who gets /healthz and /metrics; auto: everybody, but a secured node shows names only after a login; "
+                 "guarded: only those who get the API",
+                 set_http_monitoring, show_http_monitoring},
     ConfigOption{"kafka_listen", "--kafka-listen", Kind::one, "HOST:PORT",
                  "where Kafka clients connect, such as 127.0.0.1:9092 (default: none)",
                  [](N& c, std::string_view value) { return set_kafka_address(c.kafka.listen, value); },
@@ -556,10 +563,6 @@ const std::array kOptions{
                  show_budget_ms<&B::retention_check_interval_ms>},
 };
 
-bool collide(const HostPort& a, const HostPort& b) {
-    return a.port == b.port && a.port != 0 && (a.host == b.host || is_wildcard(a) || is_wildcard(b));
-}
-
 }  // namespace
 
 std::span<const ConfigOption> config_options() {
@@ -571,32 +574,6 @@ std::string environment_name(const ConfigOption& option) {
     std::string name = "SEDGE_";
     for (const char c : option.key) name += c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
     return name;
-}
-
-std::optional<ConfigConflict> find_conflict(const NodeConfig& config) {
-    const int ports_above = std::numeric_limits<std::uint16_t>::max() - config.listen.port;
-    if (config.http && !config.http_listen && ports_above < kHttpPortDistance)
-        return ConfigConflict{{"listen"}, "the port leaves no room for HTTP at port + 79; use 65456 or less"};
-    if (ports_above < kStreamPortDistance)
-        return ConfigConflict{{"listen"},
-                              "the port leaves no room for other nodes at port + 1 and + 2; use 65533 or less"};
-    if (config.broker.membership.ping_timeout_ms >= config.broker.membership.probe_interval_ms)
-        return ConfigConflict{{"probe_timeout", "probe_interval"}, "the first must be less than the second"};
-    if (config.broker.max_reply_bytes_per_connection > config.broker.max_reply_bytes)
-        return ConfigConflict{{"max_reply_bytes_per_connection", "max_reply_bytes"},
-                              "the first must not be more than the second"};
-    const auto is_repeated = [&](const HostPort& each) { return std::ranges::count(config.join, each) > 1; };
-    if (config.bootstrap_expect != 0 && (config.bootstrap_expect != std::max<std::size_t>(config.join.size(), 1) ||
-                                         std::ranges::any_of(config.join, is_repeated)))
-        return ConfigConflict{{"bootstrap_expect", "join"},
-                              "join must list exactly that many different nodes; give every node the same list"};
-    constexpr const char* kOwnPorts = "each needs a port of its own";
-    if (collide(config.peer_address(), config.listen)) return ConfigConflict{{"peer_listen", "listen"}, kOwnPorts};
-    if (config.http && collide(config.http_address(), config.listen))
-        return ConfigConflict{{"http_listen", "listen"}, kOwnPorts};
-    if (config.http && collide(config.http_address(), config.peer_address()))
-        return ConfigConflict{{"http_listen", "peer_listen"}, kOwnPorts};
-    return find_security_conflict(config);
 }
 
 }  // namespace sedge::node

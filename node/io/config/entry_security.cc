@@ -7,6 +7,7 @@
 
 #include "node/io/config/config_values.h"
 #include "node/io/config/key_files.h"
+#include "node/io/config/security_options.h"
 
 namespace sedge::node {
 namespace {
@@ -72,9 +73,11 @@ Result<EntrySecurity> entry_security(const gateway::ZmqEntry& entry, const Socke
     return security;
 }
 
+bool admits_other_machines(const gateway::ZmqEntry& entry) {
+    return entry.binds && !entry.endpoint.is_ipc() && !names_this_machine(entry.endpoint.host);
+}
+
 std::string exposure_note(const gateway::ZmqEntry& entry, const EntrySecurity& security, const SocketSecurity& node) {
-    const std::string& host = entry.endpoint.host;
-    const bool is_local = entry.endpoint.is_ipc() || host.starts_with("127.") || host == "::1" || host == "localhost";
     const std::string access = entry.is_input() ? "write to the topic" : "read the topic";
     if (node.keys) {
         if (security.is_encrypted()) return {};
@@ -82,7 +85,7 @@ std::string exposure_note(const gateway::ZmqEntry& entry, const EntrySecurity& s
             return "the entry connects in plain text, and needs server_key or curve=false once --allow-plain is gone";
         return "the entry has curve = false, so its records travel as plain text, and any peer can " + access;
     }
-    if (!entry.binds || is_local) return {};
+    if (!admits_other_machines(entry)) return {};
     return "the node is open, so anyone who reaches the port can " + access;
 }
 

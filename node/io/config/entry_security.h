@@ -25,6 +25,9 @@ struct EntrySecurity {
 // Reads the entry's key files. invalid_config, without the entry's origin, if a key is missing or unusable.
 Result<EntrySecurity> entry_security(const gateway::ZmqEntry& entry, const SocketSecurity& node);
 
+// True if the entry binds an address beyond loopback.
+bool admits_other_machines(const gateway::ZmqEntry& entry);
+
 // For health: why the entry is less protected than the node's own ports or than loopback. Empty if it is not.
 std::string exposure_note(const gateway::ZmqEntry& entry, const EntrySecurity& security, const SocketSecurity& node);
 

@@ -15,7 +15,7 @@ namespace {
 
 // In the order of the enumerations.
 constexpr std::array<std::string_view, 4> kHttpApiWords{"auto", "local", "open", "off"};
-constexpr std::array<std::string_view, 3> kHttpMonitoringWords{"open", "guarded", "off"};
+constexpr std::array<std::string_view, 4> kHttpMonitoringWords{"auto", "open", "guarded", "off"};
 
 template <class Enum>
 Status set_by_word(Enum& setting, std::span<const std::string_view> words, std::string_view value) {

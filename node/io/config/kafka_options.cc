@@ -4,6 +4,7 @@
 
 #include "node/core/membership/gossip_message.h"
 #include "node/io/config/config.h"
+#include "node/io/config/security_options.h"
 #include "schema/limits.h"
 
 namespace sedge::node {
@@ -11,10 +12,6 @@ namespace {
 
 // The Kafka address, and the three labels that every node reserves for itself.
 constexpr std::size_t kOwnLabelsWithKafka = 4;
-
-bool names_this_machine(const HostPort& address) {
-    return address.host == "localhost" || address.host == "::1" || address.host.starts_with("127.");
-}
 
 }  // namespace
 
@@ -65,7 +62,7 @@ Status check_kafka_options(const NodeConfig& config) {
                               std::to_string(gossip_limits::kMaxLabels - kOwnLabelsWithKafka) + " labels at most");
     }
     const bool needs_tls = config.security.keys && !config.security.allows_plain && !kafka.allows_plaintext;
-    if (needs_tls && !config.tls && !names_this_machine(*kafka.listen)) {
+    if (needs_tls && !config.tls && !names_this_machine(kafka.listen->host)) {
         return invalid_config(
             "a secured node serves Kafka clients on other machines only over TLS; give --tls-cert and --tls-key, "
             "listen on 127.0.0.1, or accept unencrypted passwords and records with --kafka-plaintext true");
@@ -81,7 +78,7 @@ HostPort advertised_kafka(const NodeConfig& config, const HostPort& listening) {
     // follow changes of its IP address.
     const bool keeps_name =
         native.host == config.own_address && (config.tls ? config.tls->covers_host(config.name) : config.join.empty());
-    return {keeps_name || names_this_machine(native) ? config.name : native.host, listening.port};
+    return {keeps_name || names_this_machine(native.host) ? config.name : native.host, listening.port};
 }
 
 }  // namespace sedge::node

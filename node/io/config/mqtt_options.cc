@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "node/io/config/config_options.h"
+#include "node/io/config/security_options.h"
 #include "schema/access.h"
 #include "schema/text/ascii.h"
 #include "schema/util/printable.h"
@@ -184,7 +185,7 @@ constexpr std::array kMqttOptions{
 };
 
 bool serves_other_machines(const std::optional<HostPort>& address) {
-    return address && address->host != "localhost" && address->host != "::1" && !address->host.starts_with("127.");
+    return address && !names_this_machine(address->host);
 }
 
 }  // namespace

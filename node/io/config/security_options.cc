@@ -1,15 +1,22 @@
 #include "node/io/config/security_options.h"
 
 #include <algorithm>
+#include <array>
 #include <filesystem>
 #include <string>
+#include <utility>
 
+#include "node/io/config/entry_security.h"
 #include "node/io/config/key_files.h"
 
 namespace sedge::node {
 namespace {
 
 constexpr std::size_t kMaxAdminKeys = 16;
+constexpr std::string_view kNeedsKeysOrOpen =
+    "the node has no keys, so it serves only its own machine. Secure it: run `sedge security init DIR`, and start it "
+    "with --mesh-secret and --admin-key. Or let in everybody who reaches it, with --open true (open = true in the "
+    "file, or SEDGE_OPEN=true)";
 
 Status load_secret(std::string_view path, std::optional<CurveKeys>& keys) {
     keys.reset();
@@ -89,6 +96,33 @@ std::optional<ConfigConflict> find_security_conflict(const NodeConfig& config) {
                               "they are the same key; the first takes the new secret, the second the old one"};
     }
     return std::nullopt;
+}
+
+bool names_this_machine(std::string_view host) {
+    return host == "localhost" || host == "::1" ||
+           (host.starts_with("127.") && host.find_first_not_of("0123456789.") == std::string_view::npos);
+}
+
+std::optional<ConfigConflict> find_unasked_listener(const NodeConfig& config) {
+    if (config.security.keys || config.open) return std::nullopt;
+    const auto listeners = std::to_array<std::pair<std::string_view, std::optional<HostPort>>>(
+        {{"listen", config.listen},
+         {"peer_listen", config.peer_address()},
+         {"stream_listen", config.stream_address()},
+         {"http_listen", config.http ? std::optional(config.http_address()) : std::nullopt},
+         {"kafka_listen", config.kafka.listen},
+         {"mqtt_listen", config.mqtt.listen},
+         {"mqtt_ws_listen", config.mqtt.websocket_listen}});
+    for (const auto& [key, address] : listeners) {
+        if (address && !names_this_machine(address->host)) return ConfigConflict{{key}, kNeedsKeysOrOpen};
+    }
+    return std::nullopt;
+}
+
+// Without the mesh's keys there are no users, so even an entry with CURVE admits everybody.
+Status check_unasked_entry(const gateway::ZmqEntry& entry, const NodeConfig& config) {
+    if (config.security.keys || config.open || !admits_other_machines(entry)) return {};
+    return invalid_config("cannot bind " + to_string(entry.endpoint) + ": " + std::string(kNeedsKeysOrOpen));
 }
 
 }  // namespace sedge::node

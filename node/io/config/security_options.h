@@ -17,4 +17,11 @@ Status set_allow_plain(NodeConfig& config, std::string_view value);
 
 std::optional<ConfigConflict> find_security_conflict(const NodeConfig& config);
 
+// True for "localhost" and for the addresses of loopback. Any other name may come to mean a network address.
+bool names_this_machine(std::string_view host);
+
+// A node without keys serves other machines only with `open`.
+std::optional<ConfigConflict> find_unasked_listener(const NodeConfig& config);
+Status check_unasked_entry(const gateway::ZmqEntry& entry, const NodeConfig& config);
+
 }  // namespace sedge::node

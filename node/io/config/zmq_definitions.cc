@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "node/io/config/entry_security.h"
+#include "node/io/config/security_options.h"
 #include "node/io/config/zmq_entries.h"
 #include "node/io/config/zmq_keys.h"
 #include "schema/util/utf8.h"
@@ -76,6 +77,8 @@ Result<ZmqDefinition> check_definition(const ZmqDefinition& definition, const st
     const auto entry = entry_of(definition);
     if (!entry.ok()) return entry.status();
     if (const auto security = entry_security(*entry, config.security); !security.ok()) return security.status();
+    const bool may_run_here = share_a_node(definition.nodes, {node});
+    if (Status status = may_run_here ? check_unasked_entry(*entry, config) : Status(); !status.ok()) return status;
     std::vector<gateway::ZmqEntry> neighbours;
     for (const ZmqDefinition& each : others) {
         auto other = entry_of(each);
@@ -88,7 +91,7 @@ Result<ZmqDefinition> check_definition(const ZmqDefinition& definition, const st
         if (share_a_node(definition.nodes, each.nodes)) neighbours.push_back(std::move(other).value());
     }
     // An address that only this node cannot bind is a problem of this node.
-    if (definition.connects && share_a_node(definition.nodes, {node}))
+    if (definition.connects && may_run_here)
         neighbours.insert(neighbours.end(), config.zmq_entries.begin(), config.zmq_entries.end());
     if (Status status = check_beside(*entry, neighbours); !status.ok())
         return invalid_config("the entry " + status.message);

@@ -6,6 +6,7 @@
 
 #include "node/core/access/user_directory.h"
 #include "node/core/base/health_kinds.h"
+#include "node/io/config/security_options.h"
 #include "node/io/config/zmq_definitions.h"
 #include "node/io/config/zmq_entries.h"
 
@@ -81,6 +82,7 @@ Status ZmqPlainPort::add_stored(const AssignedEntry& assigned) {
     if (!config.ok()) return config.status();
     if (Status status = check_at_node(*config, options_.config, options_.config.zmq_entries); !status.ok())
         return status;
+    if (Status status = check_unasked_entry(*config, options_.config); !status.ok()) return status;
     // The socket itself counts as a peer.
     const auto peers_of = [](const gateway::ZmqEntry& entry) { return 1 + (entry.binds ? entry.max_peers : 1); };
     std::size_t granted = 0;

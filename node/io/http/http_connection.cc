@@ -111,9 +111,8 @@ void HttpConnection::write_piece() {
 
 gateway::HttpResponse HttpConnection::monitoring_page(std::string_view path) {
     has_memory();  // these pages are never refused, but clients that do not read them are closed
-    const gateway::HttpPolicy& policy = http_.policy();
-    const bool is_guarded = policy.has_keys && policy.monitoring == gateway::HttpPolicy::Monitoring::guarded;
-    return http_.board().answer(path, now_ms(), is_guarded ? viewer_ : Viewer{true});
+    if (!http_.policy().monitors_by_user()) return http_.board().answer(path, now_ms());
+    return http_.board().answer(path, now_ms(), session_->is_request_of_user() ? viewer_ : Viewer{});
 }
 
 std::uint64_t HttpConnection::random_number() { return random_bits(); }

@@ -25,8 +25,10 @@ gateway::HttpResponse health_answer(const Snapshot* snapshot, std::uint64_t now_
         const bool is_healthy = std::none_of(snapshot->problems.begin(), snapshot->problems.end(), needs_action);
         body["status"] = is_healthy ? "ok" : "degraded";
         auto problems = nlohmann::json::array();
-        const ClusterHealthResponse visible = visible_health({is_healthy, snapshot->problems}, viewer);
-        for (const auto& problem : visible.problems)
+        const std::vector<HealthProblem> visible = viewer.is_stranger()
+                                                       ? nameless_problems(snapshot->problems)
+                                                       : visible_health({is_healthy, snapshot->problems}, viewer).problems;
+        for (const auto& problem : visible)
             problems.push_back({{"kind", problem.kind}, {"subject", problem.subject}, {"message", problem.message}});
         body["problems"] = std::move(problems);
     }
@@ -63,7 +65,7 @@ gateway::HttpResponse SnapshotBoard::answer(std::string_view path, std::uint64_t
     if (path == "/metrics") {
         if (snapshot == nullptr) return {503, "text/plain", "starting\n"};
         return {200, "text/plain; version=0.0.4; charset=utf-8",
-                viewer.is_unrestricted ? snapshot->metrics : metrics_text(visible_metrics(snapshot->series, viewer))};
+                viewer.is_unrestricted && snapshot->series.empty() ? snapshot->metrics : metrics_text(visible_metrics(snapshot->series, viewer))};
     }
     return {404, "text/plain", "there are /healthz and /metrics\n"};
 }

@@ -20,7 +20,7 @@ struct Snapshot {
     std::string metrics;           // Prometheus text
     std::vector<HealthProblem> problems;
     bool stopping = false;
-    std::vector<Metric> series{};  // of the text; only where users with limited permissions ask for it
+    std::vector<Metric> series{};  // in place of the text, where the page depends on who asks
     std::string_view obstacle{};   // see Broker::obstacle()
 };
 

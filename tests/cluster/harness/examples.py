@@ -108,6 +108,7 @@ class Reader:
             "PYTHONDONTWRITEBYTECODE": "1",
             "SEDGE_CONFIG": "/dev/null",  # not that of a node installed here
             "SEDGE_SEGMENT_BYTES": "16MB",
+            "SEDGE_DATA_IN_MEMORY": "true",  # a temporary folder may be on tmpfs
         }
         self.terminals = []
         self.nodes = {}  # by client port

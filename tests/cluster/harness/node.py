@@ -42,6 +42,9 @@ class Node:
         self.address = f"127.0.0.1:{self.port}"
         self.environment = {key: value for key, value in os.environ.items() if not key.startswith("SEDGE_")}
         self.environment["SEDGE_CONFIG"] = "/dev/null"  # not that of a node installed here
+        # As variables, because earlier releases reject an option that they lack.
+        self.environment["SEDGE_DATA_IN_MEMORY"] = "true"  # a temporary folder may be on tmpfs
+        self.environment["SEDGE_HTTP_MONITORING"] = "open"  # metrics() does not log in
         self.environment.update(environment or {})
         self.prefix = []  # how to run it elsewhere
         self.program = BIN / "sedged"

@@ -1,5 +1,7 @@
 """Who may use the HTTP port: users, permissions, quotas, TLS, other machines and other sites."""
 
+import base64
+import http.client
 import os
 import shutil
 import signal
@@ -7,10 +9,12 @@ import socket
 import ssl
 import subprocess
 import time
+from contextlib import closing
 
 import pytest
 
 from harness import Net, Sedge, network_missing, wait_until
+from harness.node import free_base_port
 from http_client import Api, Certificates, http_address
 
 
@@ -22,8 +26,9 @@ def certificates(tmp_path):
 @pytest.fixture
 def secured(new_node, keys, certificates):
     """A node with keys and TLS, and the user `ann`, who may read the topic `open`."""
-    node = new_node(keys=keys, options=certificates.node_options()).start()
-    Sedge(node).run("user", "add", "ann", "--password-stdin", stdin="pä:ss\n".encode())
+    node = new_node(keys=keys, options=certificates.node_options())
+    del node.environment["SEDGE_HTTP_MONITORING"]
+    Sedge(node.start()).run("user", "add", "ann", "--password-stdin", stdin="pä:ss\n".encode())
     admin = Api(node, tls=certificates.client("admin"))
     for topic in ("open", "closed"):
         admin.ok("POST", "/topics", {"topic": topic})
@@ -177,7 +182,7 @@ def test_other_machines_need_the_flag_or_keys_and_tls(new_node, keys, certificat
         pytest.skip(reason)
     net = Net(1)
     try:
-        node = net.place(new_node(), 1).start()
+        node = net.place(new_node(environment={"SEDGE_HTTP_MONITORING": "auto"}), 1).start()
         assert "--http-api open" in Api(node).refusal("GET", "/topics")
         assert (Api(node).status("//"), Api(node).status("//healthz")) == (403, 200)
 
@@ -191,9 +196,44 @@ def test_other_machines_need_the_flag_or_keys_and_tls(new_node, keys, certificat
         plain = Api(node, "ann:p")
         assert "https://" in plain.refusal("GET", "/topics")
         assert plain.status("//") == 307 and plain.headers["Location"] == "https://10.77.0.2:7780/"
-        assert plain.status("//metrics") == Api(node, "ann:p", certificates.client()).status("/topics") == 200
+        assert "https://" in plain.refusal("GET", "//metrics")
+        assert Api(node).status("//metrics") == Api(node, "ann:p", certificates.client()).status("/topics") == 200
     finally:
         net.clean_up()
+
+
+def test_monitoring_shows_a_stranger_the_status_and_no_names(secured, admin):
+    def pages(api):
+        return str([api.request("GET", path)[1] for path in ("//metrics", "//healthz", "//readyz")])
+
+    sedge = Sedge(secured)
+    sedge.run("produce", "closed", stdin=b"1\n")
+    sedge.run("consume", "closed", "-g", "auditors", "-e")
+    sedge.run("link", "create", "to-bank", "--remote", f"127.0.0.1:{free_base_port()}", "--push", "closed", "--no-wait")
+    names = ['topic="closed"', "auditors", "to-bank", 'node="']
+    wait_until(lambda: all(name in pages(admin) for name in [*names, "'subject': 'to-bank"]), "the admin sees all")
+
+    stranger = Api(secured)
+    assert [name for name in names if name in pages(stranger)] == []
+    status, health = stranger.request("GET", "//healthz")
+    assert (status, health["status"]) == (200, "degraded")
+    assert {"kind": "link_stalled", "subject": "", "message": "log in for the details"} in health["problems"]
+    assert "sedge_healthy 0" in pages(stranger)
+    assert secured.run_to_end("--probe").returncode == secured.run_to_end("--ready").returncode == 0
+
+    ann = pages(Api(secured, "ann:pä:ss"))
+    assert 'topic="open"' in ann and 'topic="closed"' not in ann
+    assert Api(secured, "ann:wrong").status("//metrics") == 401
+    with closing(http.client.HTTPConnection(*http_address(secured))) as proxy:
+        login = base64.b64encode("ann:pä:ss".encode()).decode()
+        proxy.request("GET", "/api/v1/topics", headers={"Authorization": f"Basic {login}"})
+        assert b"open" in proxy.getresponse().read()
+        proxy.request("GET", "/metrics")
+        assert b'topic="open"' not in proxy.getresponse().read()
+
+    secured.options += ["--http-monitoring", "open"]
+    secured.restart()
+    wait_until(lambda: 'topic="closed"' in pages(Api(secured)), "everybody sees the names")
 
 
 def test_monitoring_can_be_guarded_and_both_parts_turned_off(secured):

@@ -53,7 +53,7 @@ def test_check_shows_entries_that_can_be_read_again(new_node, tmp_path):
     sub = {"socket": "sub", "bind": "tcp://*:5557", "subscribe": ['a"\\', "\x00"]}
     rep = {"socket": "rep in", "bind": "tcp://*:5558", "reply": "", "value_frame": 3, "key_delimiter": " "}
     req = {"socket": "req", "bind": "tcp://*:5559", "retries": 0, "dead_letter": "failed", "job_timeout": "1m"}
-    node = configure(new_node(options=["--name", "n"]), sub, rep, PUSH, req)
+    node = configure(new_node(options=["--name", "n", "--open", "true"]), sub, rep, PUSH, req)
     shown = node.run_to_end("--check").stdout
     assert 'group = "zmq.n.t.127.0.0.1-5556"' in shown
     (tmp_path / "again.toml").write_text(shown[shown.index("[[zmq_in]]") :])

@@ -58,6 +58,25 @@ def test_a_wrong_entry_is_refused_with_its_cause(node):
     assert [each["name"] for each in Sedge(node).json("zmq", "list")["entries"]] == ["first"]
 
 
+def test_a_node_without_keys_binds_beyond_loopback_only_if_it_is_open(own_network, new_node, sockets):
+    in_file = configure(new_node("file"), {"socket": "pull", "bind": "tcp://*:5556"}).run_to_end()
+    assert in_file.returncode == 2 and "entry 1: cannot bind" in in_file.stderr and "--open true" in in_file.stderr
+
+    node = new_node().start()
+    Sedge(node).run("topic", "create", "t")
+    words = "zmq add in --in --socket rep --topic t --bind tcp://*:5555".split()
+    refusal = Sedge(node).run(*words, ok=False).stderr.decode()
+    assert "--mesh-secret" in refusal and "--open true" in refusal
+    node.options = ["--open", "true"]
+    Sedge(node.restart()).run(*words)
+    assert ask(sockets.open(zmq.REQ, "tcp://127.0.0.1:5555"), b"1") == [b"OK"]
+
+    node.options = []
+    node.restart()
+    assert "--open true" in wait_until(lambda: health(node, "zmq_not_running"), "the stored entry stays closed")[0]
+    sockets.open(zmq.REP, bind="tcp://127.0.0.1:5555")
+
+
 def test_a_taken_port_is_a_problem_until_it_is_free(node, sockets):
     address = free_endpoint()
     with sockets.open(zmq.PULL, bind=address):

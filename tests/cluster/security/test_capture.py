@@ -81,7 +81,7 @@ def test_a_capture_of_a_secured_mesh_holds_none(net, new_node, keys):
     everything = b"".join(flows.values())
     for text in (b"<streamed>", b"<forwarded>", b"<caught up>"):
         assert text not in everything
-    for name in (TOPIC, GROUP):  # /metrics, which is not encrypted, shows these
+    for name in (TOPIC, GROUP):  # the tests' nodes show these in /metrics, which is not encrypted
         assert not [port for port in PORTS if name.encode() in at_port(flows, port)]
     for secret in (*keys.mesh.secret_forms(), *keys.admin.secret_forms()):
         assert secret not in everything

@@ -146,8 +146,37 @@ def test_a_member_with_another_key_shows_in_health_and_log(mesh, tmp_path):
 
 def test_a_node_beyond_loopback_without_keys_says_so(new_node):
     """The address is none of this machine's, so nothing is exposed: the node works without its stream port."""
-    assert "kind=no_keys" in new_node("open", options=["--stream-listen", "192.0.2.1:7703"]).start().log()
+    options = ["--stream-listen", "192.0.2.1:7703", "--open", "true"]
+    assert "kind=no_keys" in new_node("open", options=options).start().log()
     assert "kind=no_keys" not in new_node("local").start().log()
+
+
+@pytest.mark.parametrize("port", ["", "peer-", "stream-", "http-", "kafka-", "mqtt-", "mqtt-ws-"])
+def test_a_node_without_keys_listens_beyond_loopback_only_if_it_is_open(new_node, keys, port):
+    def check(node, host, *more):
+        if not port:
+            node.address = f"{host}:7701"
+        return node.run_to_end("--check", *([f"--{port}listen", f"{host}:7601"] if port else []), *more)
+
+    node = new_node()
+    for host in ("0.0.0.0", "*", "[::]", "192.0.2.1", "127.example"):
+        refused = check(node, host)
+        assert refused.returncode == 2 and refused.stderr.startswith(f"sedged: --{port}listen = ")
+        assert "--mesh-secret" in refused.stderr and "--open true" in refused.stderr
+        assert check(node, host, "--open", "true").returncode == 0
+    for host in ("127.0.0.2", "[::1]", "localhost"):
+        assert check(node, host).returncode == 0
+    plaintext = ["--kafka-plaintext", "true", "--mqtt-plaintext", "true"]
+    assert check(new_node(keys=keys), "0.0.0.0", *plaintext).returncode == 0
+
+
+def test_a_refused_node_makes_no_files_and_a_probe_needs_no_open(own_network, new_node):
+    node = new_node(options=["--http-listen", "0.0.0.0:7780"])
+    assert node.run_to_end().returncode == 2 and not node.data.exists()
+    node.options += ["--open", "true"]
+    node.start()
+    del node.options[-2:]  # as a container's health check, which does not see the node's options
+    wait_until(lambda: node.run_to_end("--probe").returncode == node.run_to_end("--ready").returncode == 0, "probes")
 
 
 def test_bad_key_options_name_their_cause_and_no_secret(new_node, keys):

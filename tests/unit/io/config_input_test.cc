@@ -34,6 +34,7 @@ std::string in_wide_encoding(std::u32string_view text, std::size_t width, bool i
 
 Invocation typed(const std::vector<std::string>& arguments, std::map<std::string, std::string> variables = {}) {
     variables.emplace("SEDGE_CONFIG", "/dev/null");
+    variables.emplace("SEDGE_OPEN", "true");
     return read_invocation(arguments, [&](const std::string& name) {
         return variables.contains(name) ? std::optional(variables.at(name)) : std::nullopt;
     });

@@ -98,7 +98,7 @@ TEST_CASE("the mesh: whom to join, who votes, and how soon the silent count as d
     CHECK(got.config.broker.membership.probe_interval_ms == 1000);
     CHECK(got.config.broker.membership.ping_timeout_ms == 500);
     CHECK(run({}, {{"SEDGE_JOIN", "a:1,b:2"}}).config.join.size() == 2);
-    CHECK_THAT(run({"--check", "--join", "a:1", "--peer-listen", "10.0.0.9:7"}).output,
+    CHECK_THAT(run({"--check", "--join", "a:1", "--peer-listen", "10.0.0.9:7", "--open", "true"}).output,
                Contains("join = [\"a:1\"]  # --join\n") && Contains("peer_listen = \"10.0.0.9:7\"  # --peer-listen\n"));
 
     CHECK_THAT(run({"--voters", "2"}).output, Contains("--voters: \"2\" is not 1, 3 or 5"));
@@ -115,7 +115,7 @@ TEST_CASE("--check prints what is in force and where it came from", "[config]") 
     CHECK_THAT(got.output, Contains("recent_bytes = \"12MB\"\n"));
     // What it prints can be read back.
     CHECK(parse_config(got.output, "printed").ok());
-    CHECK_THAT(run({"--check", "--name", "edge1", "--listen", "0.0.0.0:7701"}).output, Contains("advertise = \"edge1:7701\"\n"));
+    CHECK_THAT(run({"--check", "--name", "edge1", "--listen", "0.0.0.0:7701", "--open", "true"}).output, Contains("advertise = \"edge1:7701\"\n"));
 }
 
 TEST_CASE("what is wrong is named with its place and what would be right", "[config]") {

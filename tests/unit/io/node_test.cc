@@ -41,6 +41,7 @@ class NodeOnThread {
                          const NodeOnThread* member) const {
         NodeConfig config;
         config.data_directory = directory_.path() + "/data";
+        config.data_in_memory = true;
         config.name = name;
         config.listen = {"127.0.0.1", 0};
         config.peer_listen = config.stream_listen = config.listen;
@@ -122,6 +123,7 @@ TEST_CASE("a node that is stopped before it has joined does not start", "[node]"
     REQUIRE(silent_member.ok());
     NodeOptions options;
     options.config.data_directory = directory.path() + "/data";
+    options.config.data_in_memory = true;
     options.config.name = "lonely";
     options.config.listen = {"127.0.0.1", 0};
     options.config.peer_listen = options.config.stream_listen = options.config.listen;
