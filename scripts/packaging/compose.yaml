@@ -3,7 +3,7 @@
 #
 # The nodes advertise their service names, so they find each other again when containers get new addresses.
 # The mesh has no keys, so its ports are published to this machine only. A published port is not loopback to the
-# node, which therefore needs SEDGE_HTTP_API to serve its console there.
+# node, which therefore needs SEDGE_OPEN to serve clients there, and SEDGE_HTTP_API for its console.
 name: sedge
 
 x-node: &node
@@ -21,6 +21,7 @@ x-node: &node
 x-mesh: &mesh
   SEDGE_JOIN: sedge1,sedge2,sedge3
   SEDGE_BOOTSTRAP_EXPECT: "3"
+  SEDGE_OPEN: "true"
   SEDGE_HTTP_API: open
 
 services:

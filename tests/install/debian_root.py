@@ -11,6 +11,7 @@ from pathlib import Path
 PROJECT = Path(__file__).resolve().parents[2]
 PATIENCE_S = 300
 ENVIRONMENT = {"PATH": "/usr/local/bin:/usr/sbin:/usr/bin", "LANG": "C.UTF-8", "DEBIAN_FRONTEND": "noninteractive"}
+ENVIRONMENT["SEDGE_DATA_IN_MEMORY"] = "true"  # scripts/test_packages keeps the systems on a tmpfs
 
 
 def run(*command, **options):
@@ -74,6 +75,7 @@ class DebianRoot:
         run("tar", "--numeric-owner", "-C", path, "-xf", base)
         self.write("/etc/apt/sources.list", "deb [trusted=yes] file:/repository ./\n")
         self.write("/etc/hosts", "127.0.0.1 localhost\n")
+        self.write("/etc/systemd/system/service.d/memory.conf", "[Service]\nEnvironment=SEDGE_DATA_IN_MEMORY=true\n")
 
     @property
     def _console(self):

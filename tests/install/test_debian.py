@@ -50,6 +50,20 @@ def erase_installation(system):
     system.sh("apt-get purge -y sedged sedge; userdel sedge; rm -r /var/lib/sedge")
 
 
+def check_open_node_is_upgraded_only_if_asked(system, upgrade):
+    def state():
+        return system.sh("stat -c %i $(command -v sedged)")
+
+    before, listen = state(), 'listen = "0.0.0.0"'
+    system.sh(f"echo '{listen}' >>{CONFIGURATION}")
+    assert "SEDGE_OPEN=true" in system.sh(f"! SEDGE_OPEN=true {upgrade}") and state() == before
+    system.write("/etc/systemd/system/sedged.service.d/open.conf", "[Service]\nEnvironment=SEDGE_OPEN=true\n")
+    system.sh(f"systemctl daemon-reload; {upgrade}")
+    assert state() != before and has_record(system)
+    system.sh(f"sed -i '/^{listen}/d' {CONFIGURATION}; rm -r /etc/systemd/system/sedged.service.d")
+    system.sh("systemctl daemon-reload; systemctl reset-failed; systemctl restart sedged")
+
+
 def test_installation_creates_no_mesh(system):
     assert "systemctl enable --now sedged" in system.install(DAEMON)
     assert (service(system, "ActiveState"), service(system, "UnitFileState")) == ("inactive", "disabled")
@@ -152,6 +166,10 @@ def test_upgrade_restarts_the_node_and_keeps_its_configuration(system, packages,
     assert has_record(system)
 
 
+def test_package_refuses_to_upgrade_a_node_that_would_not_start(system):
+    check_open_node_is_upgraded_only_if_asked(system, "dpkg --install /next.deb")
+
+
 def test_upgrade_does_not_start_a_disabled_service(system):
     system.sh("systemctl disable --now sedged")
     system.install("--reinstall /next.deb")
@@ -205,3 +223,7 @@ def test_install_script_upgrades_a_running_node(system):
     assert service(system, "ActiveState") == "active" and service(system, "MainPID") != pid
     assert 'log_level = "debug"' in system.sh("sedged --check")
     assert has_record(system)
+
+
+def test_install_script_refuses_to_upgrade_a_node_that_would_not_start(system):
+    check_open_node_is_upgraded_only_if_asked(system, "/packages/sedge-*/install")

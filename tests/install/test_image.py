@@ -47,7 +47,7 @@ class Image:
         """The arguments of subprocess.Popen()."""
         user = [f"--setuid={self.user}", f"--setgid={self.user}"]
         enter = [shutil.which("unshare"), "--mount-proc", f"--root={self.root}", *user]
-        return {"args": [*enter, *words], "env": self.variables | variables}
+        return {"args": [*enter, *words], "env": self.variables | {"SEDGE_DATA_IN_MEMORY": "true"} | variables}
 
     def start(self, **variables):
         self.nodes.append(subprocess.Popen(**self.inside(self.entry_point, **variables)))
@@ -78,7 +78,10 @@ def test_image_runs_a_node_without_root(image):
     files = {each.name for each in image.root.rglob("*") if each.is_file() and each.parent.name != "licenses"}
     assert image.user != 0 and files == {"sedged", "sedge", CERTIFICATES.name}
     assert not image.succeeds(image.health_check)
-    image.start()
+    refused = subprocess.run(**image.inside(image.entry_point), capture_output=True, text=True, timeout=PATIENCE_S)
+    assert refused.returncode == 2 and "SEDGE_OPEN=true" in refused.stderr
+    [documented] = re.findall(r"^docker run .*", (PACKAGING / "../../docs/guide/install.md").read_text(), re.MULTILINE)
+    image.start(**dict(re.findall(r"-e (\w+)=(\S+)", documented)))
     wait_until(lambda: image.succeeds(image.health_check), "the health check passes")
     image.sedge("topic create readings")
     image.stop()

@@ -18,6 +18,7 @@ def empty_root(unpacked, tmp_path):
 @pytest.fixture
 def start_node(empty_root, own_network, monkeypatch):
     monkeypatch.delenv("SEDGE_CONFIG", raising=False)  # the scripts name /dev/null, which this root lacks
+    monkeypatch.setenv("SEDGE_DATA_IN_MEMORY", "true")
     nodes = []
 
     def start(*options):
@@ -71,10 +72,17 @@ def test_install_script_needs_only_busybox(unpacked, tmp_path):
     run("install", "-D", shutil.which("busybox"), tmp_path / "bin/busybox")
     run("chroot", tmp_path, "/bin/busybox", "--install", "-s", "/bin")
     run("install", "-D", "/dev/null", tmp_path / "dev/null")
-    assert "no systemd" in run("chroot", tmp_path, "/bin/env", "PATH=/bin", "sedge/install")
-    assert "/etc/sedge/sedge.toml" in run(
-        "env", "-u", "SEDGE_CONFIG", "chroot", tmp_path, "/usr/local/bin/sedged", "--check"
-    )
+    (tmp_path / "tmp").mkdir()
+    inside = ["chroot", tmp_path, "/bin/env", "-i", "PATH=/bin", "SEDGE_DATA_IN_MEMORY=true"]
+    assert "no systemd" in run(*inside, "sedge/install")
+    assert "/etc/sedge/sedge.toml" in run(*inside, "/usr/local/bin/sedged", "--check")
+
+    (tmp_path / "etc/sedge/sedge.toml").write_text('listen = "0.0.0.0"\n')
+    (tmp_path / "usr/local/bin/sedged").write_text("of an earlier release")
+    refused = subprocess.run([*inside, "sedge/install"], capture_output=True, text=True, timeout=PATIENCE_S)
+    assert refused.returncode == 1 and "SEDGE_OPEN=true" in refused.stderr
+    assert (tmp_path / "usr/local/bin/sedged").read_text() == "of an earlier release"
+    assert "Installed" in run(*inside, "SEDGE_OPEN=true", "sedge/install")
 
 
 def test_tarball_carries_the_licences(unpacked):
