@@ -27,9 +27,9 @@ constexpr const char* kPositionNotes =
     "  @1740830400              a Unix time in s, ms, us or ns";
 
 constexpr const char* kGroupNotes =
-    "With -g and a pipe, a record is committed once it has been read from the pipe, and sedge waits for a slow reader. A reader that buffers "
-    "(head, grep, awk, Python's sys.stdin) takes more than it has handled: if it stops early, the group skips those records. The shell's "
-    "`while read` takes one line at a time. To read a fixed number of records, use -n instead of head.";
+    "With -g and a pipe, records are committed once the reader has come back for more, or when sedge ends by itself. If the reader "
+    "stops early, the group gets its last records again, so use -n instead of head. Only --exec knows that each record was handled. "
+    "A file is synced before its records are committed.";
 
 constexpr const char* kExecNotes =
     "With --exec, the command gets each value on its standard input, and the variables SEDGE_RECORD_TOPIC, _PARTITION, _OFFSET, _TIMESTAMP, _KEY, "

@@ -62,6 +62,7 @@ def test_a_mixed_group_shares_partitions_and_offsets(node, admin, wide_topic):
             finally:
                 other.terminate()
             assert other.communicate(timeout=PATIENCE_S)[0] == b""
+        seen.pop()  # after a signal, the last record in the pipe comes again
         fill_all(80)
         read_until(lambda: len(seen) >= 120)
     assert sorted(seen, key=int) == numbers(120)

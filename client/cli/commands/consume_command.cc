@@ -60,7 +60,6 @@ class ConsumeRun {
         Admin admin(context_.connect_options(), context_.timeout_ms);
         admin.accept_offsets_of_replicas(!arguments_.labels.empty());
         std::vector<Place> places;
-        bool has_held_records = false;
         waits_for_topics_ = arguments_.group && !stops_.is_bounded() && has_topic_pattern(plan_.topics);
         const auto topics = expand_patterns(admin, plan_.topics, waits_for_topics_);
         if (!topics.ok()) return report_failure(context_, what(), topics.status(), admin.last_node());
@@ -68,10 +67,8 @@ class ConsumeRun {
             const auto chosen = choose_partitions(context_, admin, arguments_, plan_.start, topic);
             if (!chosen.ok()) return report_failure(context_, "consume " + topic, chosen.status(), admin.last_node());
             if (chosen->has_left_out) code_ = kLeftUndone;
-            has_held_records = has_held_records || chosen->has_held_records;
             for (const PartitionIndex partition : chosen->partitions) places.emplace_back(topic, partition.value);
         }
-        if (has_held_records && plan_.stops_at_end && reads_committed()) note_held_records(admin, places);
         open_partitions_.insert(places.begin(), places.end());
         context_.prefer_node(admin.last_node());
         source_ = make_source(*topics);
@@ -84,7 +81,8 @@ class ConsumeRun {
         const bool follows_topics = arguments_.partitions.empty() && !stops_.is_bounded();
         if (!arguments_.group) return read_assigned(context_, plan_.start, plan_.consumer, follows_topics ? topics : std::vector<std::string>());
         const auto on_taken = [this](const std::set<Place>& places, bool still_own) { hand_over(places, still_own); };
-        return read_as_member(context_, {*arguments_.group, plan_.topics, plan_.start, !plan_.until, on_taken, plan_.consumer, plan_.membership});
+        const auto sync_output = [this] { return output_.sync(); };
+        return read_as_member(context_, {*arguments_.group, plan_.topics, plan_.start, !plan_.until, on_taken, sync_output, plan_.consumer, plan_.membership});
     }
 
     bool reads_committed() const { return plan_.consumer.isolation == Isolation::committed; }
@@ -132,8 +130,10 @@ class ConsumeRun {
         RecordFilter missed = plan_.consumer.filter;
         if (plan_.start.kind == StartAt::Kind::time) missed.from_ms = std::max(missed.from_ms, plan_.start.value);
         missed.to_ms = std::max(missed.from_ms, std::min(missed.to_ms.value_or(UINT64_MAX), plan_.until->value));
-        if (const auto late = find_late_record(context_, stops_.limits(), missed))
-            complain("warning: --until stops at the first record of its time, but " + *late + "; --from and --to go by each record's own time, and miss none");
+        const auto late = find_late_record(context_, stops_.limits(), missed);
+        if (!late) return;
+        complain("--until stops at the first record of its time, but " + *late + "; --from and --to go by each record's own time, and miss none");
+        if (!arguments_.group && code_ == kDone) code_ = kLeftUndone;  // a group gets those records when it reads on
     }
 
     // True when the next records may be polled.
@@ -149,7 +149,7 @@ class ConsumeRun {
 
     void write() {
         output_.write();
-        source_->on_read(output_.take_read());
+        source_->on_read(output_.take_finished());
     }
 
     void wait_for_reader() {
@@ -164,7 +164,7 @@ class ConsumeRun {
         for (write(); is_behind() && !output_.is_closed() && monotonic_ms() < until_ms; write()) output_.wait(kSignalCheckMs);
     }
 
-    // The next owner begins after what is committed. Records that are still in the pipe then are delivered twice.
+    // The next owner begins after what is committed. Records that the reader has not finished then are delivered twice.
     void hand_over(const std::set<Place>& places, bool still_own) {
         has_handed_over_ = true;
         printer_.discard(places);
@@ -175,7 +175,9 @@ class ConsumeRun {
     void finish_output() {
         let_reader_catch_up([this] { return !output_.is_all_read(); });
         output_.complete_record();
-        source_->on_read(output_.take_read());
+        if (stop_signals() == 0) output_.finish_last_piece();  // the same signal may be killing the reader
+        if (arguments_.group) output_.sync();
+        source_->on_read(output_.take_finished());
         if (output_.error() != 0) report_output_error(output_.error());
         if (stop_signals() == 0 || !has_end() || (finished() && output_.is_all_read())) return;
         OutputStream(STDERR_FILENO).write_some("sedge: stopped by a signal, before the end\n");  // stderr may be blocked too
@@ -200,6 +202,8 @@ class ConsumeRun {
             if (const Status status = stops_.resolve_until(admin); !status.ok()) return give_up(status);
         }
         if (stops_.is_bounded()) source_->remove_reached(stops_.remaining());
+        // This member is at its own end. The others wait for its commit, as it waits for theirs.
+        if (stops_.is_bounded() && source_->waits_for_others() && stop_signals() == 0) output_.finish_last_piece();
         // While records come all is well. Not with -e: they may be new ones, while another partition never gets to its end.
         if (!finished() && (was_idle_ || stops_.is_bounded())) {
             if (output_.has_lost_reader()) return;  // `| head` has seen enough, and no record may ever come
@@ -220,7 +224,7 @@ class ConsumeRun {
         const auto ends = offsets_in(admin, places, StartAt::end(), plan_.consumer.isolation);
         if (!ends.ok()) return give_up(ends.status());
         is_over_ = !source_->expects_records(*ends);
-        if (is_over_ && reads_committed() && !told_ && !plan_.stops_at_end) note_held_records(admin, places);
+        if (is_over_ && reads_committed() && report_held_records(admin, places)) code_ = kLeftUndone;
         last_record_ms_ = monotonic_ms();
     }
 
@@ -263,6 +267,12 @@ class ConsumeRun {
         const bool is_held = trouble.status.code == ErrorCode::transaction_pending;  // until its time-out at the latest
         const bool is_too_long = !is_held && trouble.hope == RecordSource::Hope::for_a_while && has_end() && trouble.for_ms >= context_.timeout_ms;
         if (trouble.hope == RecordSource::Hope::none || is_too_long) return give_up(trouble.status);
+        if (is_held && plan_.stops_at_end && was_idle_ && trouble.for_ms >= context_.timeout_ms) {
+            complain("stopped before the end: " + trouble.status.message + kHeldRecordsAdvice);
+            code_ = kLeftUndone;
+            is_over_ = true;
+            return;
+        }
         if (std::exchange(was_held_, is_held) != is_held) told_ = false;
         if (!told_ && trouble.for_ms >= kTellTroubleMs) {
             complain("waiting: " + trouble.status.message + (is_held ? kHeldRecordsAdvice : ""));

@@ -1,4 +1,4 @@
-// Records that a consumer group gives to this member. What the reader of standard output has taken is committed, and nothing else.
+// Records that a consumer group gives to this member. What the reader of standard output has finished is committed, and nothing else.
 #include <algorithm>
 #include <optional>
 #include <utility>
@@ -28,7 +28,7 @@ class GroupSource final : public RecordSource {
   public:
     GroupSource(const Context& context, MemberOptions options)
         : context_(context), topics_(std::move(options.topics)), group_(std::move(options.group)), may_move_ends_(options.may_move_ends),
-          options_(std::move(options.membership)), admin_(context.connect_options(), std::min(context.timeout_ms, kAskGroupMs)) {
+          sync_output_(std::move(options.sync_output)), options_(std::move(options.membership)), admin_(context.connect_options(), std::min(context.timeout_ms, kAskGroupMs)) {
         options_.fresh = options.start;
         must_ask_ends_again_ = may_move_ends_ && options.start.kind == StartAt::Kind::before_end;
         options_.commit_every_ms = 0;  // the library would commit what only lies in the pipe
@@ -88,6 +88,8 @@ class GroupSource final : public RecordSource {
         if (had_work || has_work_) others_moved_ms_ = monotonic_ms();
         if (!has_work_ && !ends.empty() && monotonic_ms() >= ask_group_ms_) remove_others(ends);
     }
+
+    bool waits_for_others() const override { return !has_work_; }
 
     Trouble trouble(const Ends& ends) const override {
         if (!topic_gone_.ok()) return {topic_gone_, 0, Hope::none};
@@ -183,12 +185,13 @@ class GroupSource final : public RecordSource {
 
     Status commit(std::uint32_t timeout_ms) {
         const std::vector<GroupPosition> read = own_read();
-        return read.empty() ? Status{} : consumer_->commit(read, timeout_ms);
+        if (read.empty()) return {};
+        return sync_output_() ? consumer_->commit(read, timeout_ms) : Status{ErrorCode::storage_failed, "the output file could not be synced"};
     }
 
     void commit_regularly() {
         if (monotonic_ms() < commit_ms_) return;
-        (void)consumer_->commit_async(own_read());
+        if (sync_output_()) (void)consumer_->commit_async(own_read());
         commit_ms_ = monotonic_ms() + kCommitEveryMs;
     }
 
@@ -196,7 +199,7 @@ class GroupSource final : public RecordSource {
     bool move_to_now(Ends& ends) {
         std::vector<Place> places;
         for (const auto& entry : ends) places.push_back(entry.first);
-        auto now = offsets_in(admin_, places, StartAt::end(), options_.consumer.isolation);
+        auto now = offsets_in(admin_, places, StartAt::end(), Isolation::uncommitted);
         if (now.ok()) ends = std::move(*now);
         return now.ok();
     }
@@ -214,10 +217,11 @@ class GroupSource final : public RecordSource {
     const std::vector<std::string> topics_;
     const std::string group_;
     const bool may_move_ends_;
+    const std::function<bool()> sync_output_;
     GroupOptions options_;
     Admin admin_;
     std::optional<GroupConsumer> consumer_;
-    Offsets read_;                               // the next offset after what the reader of standard output has taken
+    Offsets read_;                               // the next offset after what the reader of standard output has finished
     Offsets polled_;                             // the same after the records and gaps that poll() has returned
     Offsets committed_;                          // by all members, when they were last asked for
     std::map<std::string, Result<TopicInfo>> described_;  // during one remove_reached()

@@ -140,8 +140,6 @@ Result<ChosenPartitions> choose_partitions(const Context& context, Admin& admin,
     const auto described = admin.describe_topic_for(Operation::read, topic);
     if (!described.ok()) return with_mqtt_advice(context, with_suggestion(admin, described.status(), topic), topic);
     ChosenPartitions chosen;
-    chosen.has_held_records = std::ranges::any_of(
-        described->partitions, [](const PartitionInfo& each) { return each.stable_end.has_value(); });
     std::set<std::uint32_t> seen;
     for (const std::uint32_t index : arguments.partitions) {
         if (index >= described->partitions.size()) return no_such_partition(index, described->partitions.size());
@@ -159,7 +157,7 @@ Result<ChosenPartitions> choose_partitions(const Context& context, Admin& admin,
     return chosen;
 }
 
-void note_held_records(Admin& admin, const std::vector<Place>& places) {
+bool report_held_records(Admin& admin, const std::vector<Place>& places) {
     std::map<std::string, Result<TopicInfo>> topics;
     std::string first;
     std::size_t count = 0;
@@ -171,11 +169,12 @@ void note_held_records(Admin& admin, const std::vector<Place>& places) {
         if (held_from && count++ == 0)
             first = name + " partition " + std::to_string(index) + " from offset " + std::to_string(held_from->value);
     }
-    if (count == 0) return;
+    if (count == 0) return false;
     const std::string others = count == 1   ? ""
                                : count == 2 ? ", and of 1 more partition"
                                             : ", and of " + std::to_string(count - 1) + " more partitions";
-    complain("note: an open transaction holds back the records of " + first + others + kHeldRecordsAdvice);
+    complain("an open transaction holds back the records of " + first + others + kHeldRecordsAdvice);
+    return true;
 }
 
 }  // namespace sedge::cli

@@ -30,14 +30,13 @@ Result<ConsumePlan> plan_consume(const ConsumeArguments& arguments, bool json);
 
 struct ChosenPartitions {
     std::vector<PartitionIndex> partitions;
-    bool has_left_out = false;      // with -e: some have no leader, which was reported on stderr
-    bool has_held_records = false;  // an open transaction holds records of the topic back
+    bool has_left_out = false;  // with -e: some have no leader, which was reported on stderr
 };
 Result<ChosenPartitions> choose_partitions(const Context& context, Admin& admin, const ConsumeArguments& arguments,
                                            StartAt start, const std::string& topic);
 
 inline constexpr const char* kHeldRecordsAdvice = "; see `sedge transaction list`, or use --isolation uncommitted";
-// Says on stderr where open transactions hold back records of `places`.
-void note_held_records(Admin& admin, const std::vector<Place>& places);
+// Says on stderr where open transactions hold back records of `places`. False if there are none.
+bool report_held_records(Admin& admin, const std::vector<Place>& places);
 
 }  // namespace sedge::cli

@@ -47,9 +47,11 @@ class RecordSource {
     virtual void remove_reached(Ends& ends) = 0;
     // True if records before these ends may still come to this reader.
     virtual bool expects_records(const Ends& ends) const = 0;
+    // After remove_reached(): the remaining ends are all for other members to reach.
+    virtual bool waits_for_others() const { return false; }
     // What keeps records of these partitions from coming; of all if there are none in `ends`.
     virtual Trouble trouble(const Ends& ends) const = 0;
-    // The reader of standard output has taken the records before these offsets.
+    // The reader of standard output has finished the records before these offsets.
     virtual void on_read(const Offsets&) {}
     // The partition's log is gone or was replaced, so the offsets read in it mean nothing any more.
     virtual void on_log_replaced(const Place&) {}
@@ -67,6 +69,8 @@ struct MemberOptions {
     bool may_move_ends = false;  // the ends are those of the topics, not offsets that the user chose
     // Called by poll() and keep_alive() before partitions go to other members. While they are `still_own`, what it passes to on_read() is committed.
     std::function<void(const std::set<Place>& places, bool still_own)> on_taken;
+    // Called before each commit, which takes place only if it returns true.
+    std::function<bool()> sync_output;
     ConsumerOptions consumer;
     GroupOptions membership;  // what the options for members have set
 };

@@ -7,7 +7,7 @@
 namespace sedge::cli {
 namespace {
 
-constexpr std::uint32_t kLateSearchMs = 3'000, kLatePollMs = 10;
+constexpr std::uint32_t kLatePollMs = 10;
 
 }  // namespace
 
@@ -15,7 +15,7 @@ std::optional<std::string> find_late_record(const Context& context, const Offset
     const std::string unknown = "records behind that place may have an earlier time";
     std::vector<Place> places;
     for (const auto& [place, start] : starts) places.push_back(place);
-    Admin admin(context.connect_options(), kLateSearchMs);
+    Admin admin(context.connect_options(), context.timeout_ms);
     Result<Offsets> ends = offsets_in(admin, places, StartAt::end(), Isolation::committed);
     if (!ends.ok()) return unknown;
     std::erase_if(*ends, [&](const auto& each) { return each.second <= starts.at(each.first); });
@@ -25,8 +25,8 @@ std::optional<std::string> find_late_record(const Context& context, const Offset
     ConsumerOptions options;
     options.filter = filter;
     Consumer consumer(context.connect_options(), options);
-    if (!consumer.assign(assignments, kLateSearchMs).ok()) return unknown;
-    for (const std::uint64_t until_ms = monotonic_ms() + kLateSearchMs; !ends->empty();) {
+    if (!consumer.assign(assignments, context.timeout_ms).ok()) return unknown;
+    for (const std::uint64_t until_ms = monotonic_ms() + context.timeout_ms; !ends->empty();) {
         const Records records = consumer.poll(kLatePollMs);
         if (!records.empty()) {
             const ConsumerRecord& late = records[0];

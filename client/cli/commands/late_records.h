@@ -11,9 +11,9 @@
 
 namespace sedge::cli {
 
-// Looks at the records from `starts` on for one with a time in the filter's range. Returns the beginning of a warning,
-// such as "t partition 0 has a record of TIME at offset 5", or nullopt if there surely is none. The search takes a few
-// seconds at most; if it has not finished, the text says that there may be such records.
+// Looks at the records from `starts` on for one with a time in the filter's range. Returns a part of a message,
+// such as "t partition 0 has a record of TIME at offset 5", or nullopt if there surely is none. The search takes
+// --timeout at most; if it has not finished, the text says that there may be such records.
 std::optional<std::string> find_late_record(const Context& context, const Offsets& starts, const RecordFilter& filter);
 
 }  // namespace sedge::cli

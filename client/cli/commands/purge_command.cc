@@ -75,12 +75,14 @@ std::string purges_as_text(const std::vector<PartitionPurge>& purges) {
     return text;
 }
 
-void warn_of_kept_records(const Context& context, const std::string& topic, const std::vector<PartitionPurge>& purges,
-                          std::uint64_t before_ms) {
+// False if no older record is left.
+bool report_kept_records(const Context& context, const std::string& topic, const std::vector<PartitionPurge>& purges,
+                         std::uint64_t before_ms) {
     Offsets starts;
     for (const PartitionPurge& each : purges) starts[{topic, each.partition.value}] = each.start;
-    if (const auto late = find_late_record(context, starts, {.to_ms = before_ms}))
-        complain("warning: a purge keeps everything from the first record of its time on, and " + *late);
+    const auto late = find_late_record(context, starts, {.to_ms = before_ms});
+    if (late) complain("a purge keeps everything from the first record of its time on, and " + *late);
+    return late.has_value();
 }
 
 int topic_purge(const Context& context, const PurgeArguments& arguments) {
@@ -102,8 +104,9 @@ int topic_purge(const Context& context, const PurgeArguments& arguments) {
     }
     if (done.empty()) return exit_code;
     const bool is_printed = print(context.json ? purges_as_json(arguments.topic, done) : purges_as_text(done));
-    if (before->kind == StartAt::Kind::time) warn_of_kept_records(context, arguments.topic, done, before->value);
-    if (exit_code == kDone) return is_printed ? kDone : kLeftUndone;
+    const bool has_kept =
+        before->kind == StartAt::Kind::time && report_kept_records(context, arguments.topic, done, before->value);
+    if (exit_code == kDone) return is_printed && !has_kept ? kDone : kLeftUndone;
     complain("only " + std::to_string(done.size()) + " of " + std::to_string(plan->size()) +
              " partitions were purged; run the command again");
     return kLeftUndone;

@@ -28,7 +28,8 @@ Status StopPoints::begin(Admin& admin, const std::vector<Place>& places) {
     if (!is_bounded()) return {};
     for (const Place& place : places) remaining_[place] = kNoStop;
     if (stops_at_end_) {
-        const auto ends = offsets_in(admin, places, StartAt::end(), isolation_);
+        // Behind open transactions, which may hold back records that were acknowledged long ago.
+        const auto ends = offsets_in(admin, places, StartAt::end(), Isolation::uncommitted);
         if (!ends.ok()) return ends.status();
         for (const auto& [place, end] : *ends) lower(place, end, !is_member_);
     }
@@ -45,7 +46,9 @@ Status StopPoints::resolve_until(Admin& admin) {
     std::vector<Place> places;
     places.reserve(remaining_.size());
     for (const auto& entry : remaining_) places.push_back(entry.first);
-    const auto stops = offsets_in(admin, places, *until_, isolation_);
+    // An open transaction must not make the stop earlier. -N counts only the records that can be read.
+    const Isolation isolation = until_->kind == StartAt::Kind::before_end ? isolation_ : Isolation::uncommitted;
+    const auto stops = offsets_in(admin, places, *until_, isolation);
     if (!stops.ok()) return stops.status();
     for (const auto& [place, stop] : *stops) lower(place, stop, true);
     return {};

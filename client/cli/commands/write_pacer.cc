@@ -1,6 +1,7 @@
 #include "client/cli/commands/write_pacer.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace sedge::cli {
 namespace {
@@ -22,7 +23,7 @@ void WritePacer::observe(std::uint64_t now_ms, std::uint64_t written, std::uint6
         is_shared_ = true;
         return;
     }
-    read_ = written - unread;
+    if (written - unread > read_) finished_ = std::exchange(read_, written - unread);
     if (unread != 0) {
         is_read_in_parts_ = is_read_in_parts_ || read_ > round_start_;
         return;

@@ -11,13 +11,29 @@
 #include <algorithm>
 #include <cerrno>
 #include <climits>
+#include <filesystem>
 #include <string>
+#include <utility>
 
 namespace sedge::cli {
+namespace {
+
+// The shell may have just created the file. Without /proc, or a directory that may be read, this does nothing.
+void sync_directory_of(int fd) {
+    std::error_code error;
+    const std::filesystem::path file = std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(fd), error);
+    const int directory = error ? -1 : open(file.parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (directory < 0) return;
+    fsync(directory);
+    close(directory);
+}
+
+}  // namespace
 
 OutputStream::OutputStream(int fd) : fd_(fd) {
     struct stat status {};
     if (fstat(fd, &status) != 0) return;
+    is_on_disk_ = S_ISREG(status.st_mode) || S_ISBLK(status.st_mode);
     if (S_ISSOCK(status.st_mode)) kind_ = Kind::socket;
     if (isatty(fd) != 0) kind_ = Kind::terminal;
     if (S_ISFIFO(status.st_mode)) kind_ = Kind::pipe;
@@ -51,7 +67,18 @@ std::size_t OutputStream::write_some(std::string_view text) {
         if (errno != EPIPE && errno != ECONNRESET) error_ = errno;
         is_closed_ = is_reset_ = true;
     }
+    has_unsynced_ = has_unsynced_ || (is_on_disk_ && done > 0);
     return done;
+}
+
+bool OutputStream::sync() {
+    if (!std::exchange(has_unsynced_, false)) return !has_sync_failed_;
+    if (fdatasync(fd_) != 0 && errno != EINVAL) {  // EINVAL: this kind of file has no sync
+        error_ = errno;
+        has_sync_failed_ = is_closed_ = true;
+    }
+    if (!std::exchange(is_name_synced_, true)) sync_directory_of(fd_);
+    return !has_sync_failed_;
 }
 
 void OutputStream::wait(int timeout_ms, bool for_space) { poll_for(for_space ? POLLOUT : 0, timeout_ms); }

@@ -1,4 +1,4 @@
-// The output of `sedge consume`: a queue of formatted records, which knows which of them the reader has taken.
+// The output of `sedge consume`: a queue of formatted records, which knows which of them the reader has finished.
 #pragma once
 
 #include <cstddef>
@@ -14,10 +14,11 @@
 
 namespace sedge::cli {
 
-// No method blocks, except wait().
+// No method blocks, except wait() and sync().
 class RecordOutput {
   public:
-    // With `tracks_reader` a record counts as read when its last byte has left the pipe; otherwise when it is written.
+    // A record is read when its last byte has left the pipe, and finished when the reader has come back for more. It
+    // is both as soon as it is written to a file or a terminal, and always without `tracks_reader`.
     RecordOutput(int fd, bool tracks_reader) : stream_(fd), tracks_reader_(tracks_reader) {}
 
     // The following records belong to this partition.
@@ -32,17 +33,21 @@ class RecordOutput {
     void wait(int timeout_ms);
     // Before the program ends early: tries to complete a record that is partly written.
     void complete_record();
+    // When no more records are to come: if the reader has read all and is still there, all count as finished.
+    void finish_last_piece();
+    // Call it before committing the offsets of take_finished(), and commit none if it fails.
+    bool sync() { return stream_.sync(); }
 
     std::size_t unwritten_bytes() const { return to_size(text_start_ + text_.size() - written_); }
-    bool is_all_read() const { return marks_.empty(); }
-    // The next offset of each partition in which the reader has advanced since the last call.
-    Offsets take_read();
+    bool is_all_read() const { return marks_.empty() || marks_.back().end <= pacer_.read(); }
+    // The next offset of each partition in which the reader has finished records since the last call.
+    Offsets take_finished();
 
     // Drops the newest records as long as they belong to `places` and have not begun to be written. Returns their
     // count.
     std::size_t discard_unwritten(const std::set<Place>& places);
     bool has_unread(const std::set<Place>& places) const;
-    // Records of `places` that are queued or in the pipe will not be reported by take_read().
+    // Records of `places` that are queued or in the pipe will not be reported by take_finished().
     void forget(const std::set<Place>& places);
 
     // Also notices a reader that has gone while nothing was being written.
@@ -58,6 +63,7 @@ class RecordOutput {
     };
 
     std::uint64_t record_boundary_from(std::uint64_t position) const;
+    std::uint64_t write_limit() const;
     void write_up_to(std::uint64_t position);
     void note_reader_progress();
 
@@ -69,10 +75,10 @@ class RecordOutput {
     std::uint64_t written_ = 0;
     std::uint64_t first_mark_start_ = 0;
     bool is_stream_full_ = false;
-    std::deque<Mark> marks_;  // of the records that are not read yet
+    std::deque<Mark> marks_;  // of the records that are not finished yet
     std::set<Place> places_;  // the marks point here
     const Place* selected_ = nullptr;
-    Offsets read_;
+    Offsets finished_;
 };
 
 }  // namespace sedge::cli

@@ -67,7 +67,7 @@ int report_partition_failure(const Context& context, Admin& admin, const std::st
 
 void keep_topic(MovesResponse& listed, const std::string& topic) {
     if (listed.count > listed.moves.size())
-        complain("note: only the first " + moves_text(listed.moves.size()) + " of the mesh were searched");
+        complain("only the first " + moves_text(listed.moves.size()) + " of the mesh were searched");
     std::erase_if(listed.moves, [&](const MoveInfo& move) { return move.topic != topic; });
     listed.count = listed.moves.size();
     listed.bytes_copied = listed.bytes_total = 0;
@@ -105,8 +105,11 @@ int partition_moves(const Context& context, const PartitionArguments& arguments)
     }
     auto listed = admin.list_moves();
     if (!listed.ok()) return report_failure(context, "list moves", listed.status(), admin.last_node());
+    const bool is_whole = listed->count <= listed->moves.size();
     if (arguments.topic) keep_topic(*listed, *arguments.topic);
-    return print(context.json ? json_of(*listed, {}) : progress_table(*listed, context.display)) ? kDone : kLeftUndone;
+    const bool is_printed = print(context.json ? json_of(*listed, {}) : progress_table(*listed, context.display));
+    // Without a topic, the output counts the moves that it leaves out.
+    return is_printed && (is_whole || !arguments.topic) ? kDone : kLeftUndone;
 }
 
 int partition_cancel(const Context& context, const PartitionArguments& arguments) {

@@ -35,7 +35,7 @@ def test_every_help_page_is_readable(offline):
         assert not re.search(r"UINT|INT in|:\{(?!user\})|:POSITIVE|[A-Z]:[A-Z]+ in ", text), path
         assert re.search(rf"^Example: .*{' '.join(['sedge', *path])}", text, re.MULTILINE), path
         assert "--json" in text and "(default: 10s)" in " ".join(text.split()), path
-    assert "(default: beginning)" in pages[("consume",)] and "A reader that buffers" in pages[("consume",)]
+    assert "(default: beginning)" in pages[("consume",)] and "come back for more" in pages[("consume",)]
 
 
 def test_misspelt_commands_and_options_get_a_suggestion(offline):

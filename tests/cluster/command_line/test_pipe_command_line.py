@@ -1,4 +1,4 @@
-"""`sedge consume | script`: a group commits what the script has read, and a signal ends a blocked consumer."""
+"""`sedge consume | script`: a group commits what the script has finished, and a signal ends a blocked consumer."""
 
 import fcntl
 import os
@@ -6,6 +6,7 @@ import signal
 import socket
 import struct
 import subprocess
+import sys
 import termios
 
 import pytest
@@ -42,23 +43,68 @@ def rest(sedge):
 
 
 @pytest.mark.parametrize("options", [(), ("-e",), ("-n", 10)])
-def test_the_group_resumes_after_the_last_line_that_was_read_whole(sedge, options):
+def test_the_group_resumes_no_later_than_the_line_that_was_being_read(sedge, options):
     run = start_member(sedge, *options)
     assert [int(run.stdout.readline()) for _ in range(5)] == list(range(5))
     assert run.stdout.read(1) == b"5"
     run.stdout.close()
     assert run.wait(PATIENCE_S) == 0
-    assert rest(sedge) == list(range(5, COUNT))
+    again = rest(sedge)
+    assert 3 <= again[0] <= 5 and again == list(range(again[0], COUNT))
+
+
+@pytest.mark.parametrize(
+    ("options", "fatal"), [((), 0), ((), 700), ((), COUNT - 1), (("-e",), 700), (("-e",), COUNT - 2)]
+)
+def test_a_script_that_buffers_and_crashes_loses_no_record(sedge, options, fatal):
+    script = f"import sys\nfor line in sys.stdin:\n    assert int(line) != {fatal}"
+    run = start_member(sedge, *options)
+    with run.stdout:
+        crashing = subprocess.Popen([sys.executable, "-c", script], stdin=run.stdout, stderr=subprocess.DEVNULL)
+    assert (crashing.wait(PATIENCE_S), run.wait(PATIENCE_S)) == (1, 0)
+    again = rest(sedge)
+    assert fatal // 4 <= again[0] <= fatal and again == list(range(again[0], COUNT))
+
+
+def test_only_the_last_record_is_in_doubt_at_a_signal(sedge):
+    run = sedge.spawn("consume", "t", "-g", "g", stdout=subprocess.PIPE)
+    assert [int(run.stdout.readline()) for _ in range(COUNT)] == list(range(COUNT))
+    run.terminate()
+    assert run.wait(PATIENCE_S) == 0
+    assert rest(sedge) == [COUNT - 1]
+    assert rest(sedge) == []
+
+
+def test_an_export_outlasts_a_power_cut_after_its_commit(sedge, powerfs):
+    with open(powerfs.mountpoint / "export", "wb") as out:
+        run = sedge.spawn("consume", "t", "-g", "g", "-n", 500, stdout=out)
+    assert run.wait(PATIENCE_S) == 0
+    powerfs.cut("drop", seed=1)
+    with open(powerfs.mountpoint / "export", "ab") as out:
+        run = sedge.spawn("consume", "t", "-g", "g", stdout=out)
+    wait_until(lambda: committed(sedge) == [COUNT], "all records are committed")
+    run.kill()
+    run.wait()
+    powerfs.cut("drop", seed=2)
+    assert list(map(int, (powerfs.mountpoint / "export").read_text().split())) == list(range(COUNT))
+
+
+def test_an_export_that_cannot_be_synced_commits_nothing(sedge, powerfs):
+    powerfs.fail_sync(1, "export")
+    with open(powerfs.mountpoint / "export", "wb") as out:
+        run = sedge.spawn("consume", "t", "-g", "g", "-e", stdout=out, stderr=subprocess.PIPE)
+    assert b"could not be synced" in run.communicate(timeout=PATIENCE_S)[1] and run.returncode == 5
+    assert rest(sedge) == list(range(COUNT))
 
 
 def test_progress_is_committed_while_the_script_is_busy(sedge):
     run = start_member(sedge)
     for _ in range(3):
         run.stdout.readline()
-    wait_until(lambda: committed(sedge) == [3], "three records are committed")
+    wait_until(lambda: committed(sedge) in ([1], [2]), "records before the third are committed")
     run.kill()
     run.wait()
-    assert committed(sedge) == [3]
+    assert committed(sedge) in ([1], [2])
 
 
 def test_a_socket_is_treated_like_a_pipe(sedge):

@@ -104,7 +104,9 @@ def test_a_line_that_fails_aborts_the_transaction(sedge: Sedge) -> None:
     assert read(sedge) == ["a"]
 
 
-def test_a_killed_producer_holds_readers_back_until_an_operator_aborts(sedge: Sedge, open_transaction: Opener) -> None:
+def test_a_killed_producer_holds_readers_back_until_an_operator_aborts(
+    node: Node, sedge: Sedge, open_transaction: Opener
+) -> None:
     commit(sedge, "a")
     killed = open_transaction(sedge, "--transaction-timeout", "1h")
     killed.send("x")
@@ -112,9 +114,14 @@ def test_a_killed_producer_holds_readers_back_until_an_operator_aborts(sedge: Se
     sedge.run("produce", "t", stdin=b"b\n")
 
     waiting = sedge.spawn("consume", "t", "-n", 2, "--wait", "1m", stdout=subprocess.PIPE, stderr=subprocess.PIPE)
-    held = sedge.run("consume", "t", "-e")
-    assert held.stdout == b"a\n" and b"holds back the records of t partition 0 from offset 2" in held.stderr
-    assert read(sedge, "-o", -1) == read(sedge, "-g", "g") == ["a"]
+    patient = [
+        Sedge(node, timeout="1h").spawn("consume", "t", *stop, stdout=subprocess.PIPE)
+        for stop in (["-e"], ["--until", "end"], ["--until", "@now"])
+    ]
+    for options in (["-e"], ["-e", "-o", -1], ["-e", "-g", "g"], ["--wait", "1s"]):
+        held = Sedge(node, timeout="3s").run("consume", "t", *options, ok=False)
+        assert (held.returncode, held.stdout) == (5, b"a\n") and b"an open transaction holds back" in held.stderr
+    assert b"the records of t partition 0 from offset 2" in held.stderr
     assert sedge.json("group", "list")["groups"][0]["lag"] == 0
     assert sedge.json("group", "describe", "g")["partitions"][0]["lag"] == 0
     assert sedge.json("topic", "describe", "t")["partitions"][0]["stable_end"] == 2
@@ -127,6 +134,8 @@ def test_a_killed_producer_holds_readers_back_until_an_operator_aborts(sedge: Se
     assert b"waiting: an open transaction holds back" in waiting.stderr.readline()
     assert sedge.json("transaction", "abort", "import")["aborted"]
     assert waiting.communicate(timeout=PATIENCE_S)[0] == b"a\nb\n"
+    for each in patient:
+        assert (each.communicate(timeout=PATIENCE_S)[0], each.returncode) == (b"a\nb\n", 0)
     wait_until(lambda: not listed(sedge), "the abort is complete")
     assert listed(sedge, "--all")["import"]["state"] == "idle"
     assert not sedge.json("transaction", "abort", "import")["aborted"]
@@ -163,7 +172,7 @@ def test_a_transaction_commits_although_its_coordinator_is_killed(
     transaction = open_transaction(sedge, "--transaction-timeout", "10m")
     transaction.send(*range(100))
     mesh.wait_in_sync("__groups", 3)
-    assert read(sedge) == []
+    assert sedge.run("consume", "t", "--wait", "1s", ok=False).stdout == b""
     mesh.leader("__groups").kill()
     code, errors = transaction.end(*range(100, 200))
     assert code == 0 and "200 records committed" in errors

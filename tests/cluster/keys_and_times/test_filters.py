@@ -54,9 +54,10 @@ def test_commands_that_go_by_position_say_what_they_may_miss(node):
     fill(sedge, [("k", hour, str(hour)) for hour in (1, 2, 3)])
     assert sedge.run("consume", "t", "--until", time).stderr == b""
     fill(sedge, [("k", 0, "late")])
-    for words in (["--until", time], ["-o", time, "-e"]):
-        assert b"--from" in (warning := sedge.run("consume", "t", *words).stderr) or b"--to" in warning
-    assert b"earlier time" in sedge.run("topic", "purge", "t", "--before", time).stderr
+    assert b"--from" in sedge.run("consume", "t", "-o", time, "-e").stderr
+    for words in (["consume", "t", "--until", time], ["topic", "purge", "t", "--before", time]):
+        done = sedge.run(*words, ok=False)
+        assert done.returncode == 5 and b"earlier time" in done.stderr
 
 
 def test_a_group_commits_past_what_its_filter_hides(node):

@@ -23,6 +23,18 @@ TEST_CASE("the window follows the pace of the reader", "[write_pacer]") {
     CHECK(play_round(pacer, now_ms, 64'000, true) == 8);
 }
 
+TEST_CASE("a piece is finished only when the reader takes more", "[write_pacer]") {
+    WritePacer pacer;
+    pacer.observe(0, 10, 0);
+    pacer.observe(1, 30, 20);
+    CHECK(pacer.finished() == 0);
+    pacer.observe(2, 30, 0);
+    pacer.observe(3, 30, 0);
+    CHECK(pacer.finished() == 10);
+    pacer.finish_last_piece();
+    CHECK(pacer.finished() == 30);
+}
+
 TEST_CASE("bytes of another writer end the pacing and never count as read", "[write_pacer]") {
     WritePacer pacer;
     pacer.observe(0, 10, 25);
