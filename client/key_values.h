@@ -32,7 +32,7 @@ struct KeyChange {
 
 struct KeyListing {
     std::vector<KeyRecord> records{};  // by key; each has a value
-    // False if only the newest million records of each partition were read, as in a topic that is not compacted.
+    // False if there are problems: a key may then have an older value, or be missing.
     bool is_complete = true;
     std::vector<ConsumerProblem> problems{};  // records that are damaged or lost
 };

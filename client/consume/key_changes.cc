@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "client/consume/key_listing.h"
-#include "schema/topics/topic_cleanup.h"
 
 namespace sedge {
 namespace {
@@ -17,8 +16,7 @@ KeyChanges::Impl::Impl(const ConnectOptions& connect, ConsumerOptions options, c
     : connection_(connect),
       consumer_(connect, std::move(options)),
       topic_(topic.name),
-      keys_(is_compacted(topic),
-            [this](const KeyRecord& record, const KeySighting& other) { return is_later(record, other); }) {
+      keys_([this](const KeyRecord& record, const KeySighting& other) { return is_later(record, other); }) {
     consumer_.report_log_news();
 }
 

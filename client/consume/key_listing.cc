@@ -5,7 +5,6 @@
 
 #include "schema/batch/batch_assembly.h"
 #include "schema/batch/batch_cursor.h"
-#include "schema/topics/topic_cleanup.h"
 
 namespace sedge {
 namespace {
@@ -58,9 +57,7 @@ Status KeyListingReader::read_partition(const PartitionInfo& partition) {
                                timeout_ms_);
     if (!listed.status.ok()) return listed.status;
     Offset end = std::get<ListOffsetsResponse>(listed.body).offset;
-    const bool is_too_long = !is_compacted(topic_) && end > partition.start + kListedOffsets;
-    listing_.is_complete = listing_.is_complete && !is_too_long;
-    ReadPosition position{is_too_long ? Offset{end.value - kListedOffsets} : partition.start};
+    ReadPosition position{partition.start};
     FetchRequest request{topic_.name,
                          partition.partition,
                          {},
@@ -127,6 +124,7 @@ KeyListing KeyListingReader::take_listing() {
     for (auto& [key, record] : table_.take()) {
         if (record.value) listing_.records.push_back(std::move(record));
     }
+    listing_.is_complete = listing_.problems.empty();
     return std::move(listing_);
 }
 

@@ -59,7 +59,7 @@ void WatchedKeys::on_horizon(PartitionIndex partition, Offset from, Offset horiz
         if (horizon <= log.review->seen_to) return;
     }
     for (const auto& [key, entry] : log.entries) {
-        if (entry.has_value && entry.offset < horizon) want_review(partition, entry.offset);
+        if (entry.has_value && entry.offset < horizon) wanted_reviews_.insert(partition);
     }
 }
 
@@ -71,14 +71,16 @@ void WatchedKeys::on_news(const LogNews& news) {
         advance_review(news.partition, *news.bounds);
         advance_start(news.partition, *news.bounds);
     }
-    if (news.has_lost_last_read) on_loss(news.partition, logs_[news.partition].position);
+    if (news.has_lost_last_read) {
+        logs_.try_emplace(news.partition);
+        wanted_reviews_.insert(news.partition);
+    }
 }
 
 bool WatchedKeys::on_gap(PartitionIndex partition, Offset from, Offset to, bool is_damage) {
     Log& log = logs_[partition];
     if (to <= from) {  // other records have the offsets from `to` on
-        if (log.review) want_review(partition, log.review->from);
-        want_review(partition, to);
+        wanted_reviews_.insert(partition);
         // The reader may have gone back too far, so it may meet values again that were overwritten long ago.
         log.replaced_to = std::max({log.replaced_to, from, log.review ? log.review->new_from : from});
         log.review.reset();
@@ -87,14 +89,8 @@ bool WatchedKeys::on_gap(PartitionIndex partition, Offset from, Offset to, bool 
         return true;
     }
     if (log.review && to <= log.review->seen_to) return false;
-    if (is_damage && !log.review) on_loss(partition, from);
+    if (is_damage && !log.review) wanted_reviews_.insert(partition);
     return true;
-}
-
-// A node does not say where a stretch of lost records begins.
-void WatchedKeys::on_loss(PartitionIndex partition, Offset position) {
-    want_review(partition, position);
-    for (const auto& [key, entry] : logs_[partition].entries) want_review(partition, entry.offset);
 }
 
 void WatchedKeys::on_topic_deleted() {
@@ -103,15 +99,10 @@ void WatchedKeys::on_topic_deleted() {
     wanted_reviews_.clear();
 }
 
-void WatchedKeys::want_review(PartitionIndex partition, Offset from) {
-    Offset& wanted = wanted_reviews_.try_emplace(partition, from).first->second;
-    wanted = std::min(wanted, from);
-}
-
 // A review is not interrupted for the next one, or a slow reader might never finish any.
 std::vector<PartitionIndex> WatchedKeys::due_reviews() const {
     std::vector<PartitionIndex> due;
-    for (const auto& [partition, from] : wanted_reviews_) {
+    for (const PartitionIndex partition : wanted_reviews_) {
         if (!logs_.at(partition).review) due.push_back(partition);
     }
     return due;
@@ -120,11 +111,10 @@ std::vector<PartitionIndex> WatchedKeys::due_reviews() const {
 Offset WatchedKeys::begin_review(PartitionIndex partition, Offset position) {
     Log& log = logs_.at(partition);
     // Older values count again when newer ones are lost, which may also happen unnoticed during the review.
-    const Offset listed_from{is_compacted_ ? 0 : position.value - std::min(position.value, kListedOffsets)};
-    const Offset from = std::min(std::max(std::min(wanted_reviews_.at(partition), listed_from), log.start), position);
+    const Offset from = std::min(log.start, position);
     wanted_reviews_.erase(partition);
     for (auto& [key, entry] : log.entries) entry.is_in_doubt = entry.offset >= from;
-    log.review = Review{from, position, std::max(position, std::exchange(log.replaced_to, {}))};
+    log.review = Review{position, std::max(position, std::exchange(log.replaced_to, {}))};
     log.position = from;
     return from;
 }
@@ -146,7 +136,7 @@ void WatchedKeys::advance_review(PartitionIndex partition, const LogBounds& boun
         return each.second.is_in_doubt && (each.second.has_value || each.second.offset >= log.horizon);
     };
     if (review.has_horizon_moved && (!review.differing.empty() || std::ranges::any_of(log.entries, is_missing)))
-        want_review(partition, review.from);
+        wanted_reviews_.insert(partition);
     for (auto& [key, record] : review.differing) {
         const auto known = log.entries.find(key);
         const bool had_value = known != log.entries.end() && known->second.has_value;
@@ -195,7 +185,7 @@ void WatchedKeys::uncover_rivals(const std::string& key) {
         if (const auto rival = log.entries.extract(key)) rivals.push_back(rival.mapped());
     }
     if (std::ranges::none_of(rivals, &Entry::has_value)) return;
-    for (const Entry& each : rivals) want_review(each.sighting.partition, each.offset);
+    for (const Entry& each : rivals) wanted_reviews_.insert(each.sighting.partition);
 }
 
 // A tombstone's entry only hides the older records that a slower partition has yet to deliver.

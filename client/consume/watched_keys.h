@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <utility>
@@ -26,7 +27,7 @@ class WatchedKeys {
     // True if the record replaces its key's record in another partition.
     using IsLater = std::function<bool(const KeyRecord&, const KeySighting&)>;
 
-    WatchedKeys(bool is_compacted, IsLater is_later) : is_compacted_(is_compacted), is_later_(std::move(is_later)) {}
+    explicit WatchedKeys(IsLater is_later) : is_later_(std::move(is_later)) {}
 
     // Takes the records of the listing, and then each key's last one again. They cause no changes.
     void on_listed(const KeyRecord& record);
@@ -63,7 +64,6 @@ class WatchedKeys {
         bool has_rivals = false;  // other partitions may have entries of the key
     };
     struct Review {
-        Offset from;
         Offset seen_to;   // the records from here on may be new
         Offset new_from;  // and from here on they are; it is higher only in a log that was replaced
         Offset aim{};
@@ -81,19 +81,16 @@ class WatchedKeys {
 
     Entry entry_of(const KeyRecord& record) const;
     void admit(KeyRecord record);
-    void want_review(PartitionIndex partition, Offset from);
-    void on_loss(PartitionIndex partition, Offset position);
     void advance_review(PartitionIndex partition, const LogBounds& bounds);
     void advance_start(PartitionIndex partition, const LogBounds& bounds);
     void remove_if(PartitionIndex partition, const std::function<bool(const Entry&)>& has_gone);
     void uncover_rivals(const std::string& key);
     void forget_old_tombstones();
 
-    const bool is_compacted_;
     const IsLater is_later_;
     std::map<PartitionIndex, Log> logs_;
     std::unordered_map<std::string, Shown> shown_;  // its partition has an entry of the key
-    std::map<PartitionIndex, Offset> wanted_reviews_;
+    std::set<PartitionIndex> wanted_reviews_;
     std::vector<KeyRecord> changes_;
     std::uint64_t tombstones_ = 0;
 };

@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 import sedge
 from crc32c import crc32c
-from sedge._last_values import key_order, listing
+from sedge._last_values import key_order
 from sedge.serializers import from_json, to_json
 
 from harness import Mesh, Sedge, wait_until
@@ -213,14 +213,12 @@ def test_a_listing_has_the_last_values_by_key(node, admin, store, settings):
         admin.compact_topic(settings, timeout=PATIENCE_S)
 
 
-def test_a_listing_of_a_long_log_says_that_it_is_incomplete(node, store, topic, monkeypatch):
+def test_a_listing_of_a_long_log_has_its_oldest_keys(node, store, topic):
     fill(node.address, topic, [b"x"], key=b"early")
-    fill(node.address, topic, numbers(10), key=b"late")
+    Sedge(node).run("produce", topic, "-k", "late", "-z", "lz4", stdin=b"9\n" * 1_000_100)
     fill(node.address, topic, [b"no key"])
-    assert store.list(topic).is_complete and len(store.list(topic)) == 2
-    monkeypatch.setattr(listing, "LISTED_OFFSETS", 5)
     found = store.list(topic)
-    assert (pairs(found), found.is_complete) == ([(b"late", b"9")], False)
+    assert (pairs(found), found.is_complete) == ([(b"early", b"x"), (b"late", b"9")], True)
 
 
 def test_a_listing_does_not_pass_an_open_transaction(node, store, topic):

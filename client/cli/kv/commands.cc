@@ -66,7 +66,7 @@ void add_kv_commands(CLI::App& app, Context& context) {
     run(remove, context, arguments, kv_delete);
 
     auto* list = add(*noun, "list", "List the keys with their last values", "sedge kv list settings 'boiler/#'",
-                     "Of a topic that is not compacted, only the newest million records of each partition are read. "
+                     "It reads the whole topic. "
                      "To find the sensors that have gone silent: `sedge kv list readings --older-than 1h`.");
     add_kv_format(*add_listing_verb(list, *arguments), *arguments);
     list->add_option("--older-than", arguments->older_than,

@@ -14,7 +14,6 @@
 #include "client/cli/stop_signal.h"
 #include "client/key_values.h"
 #include "schema/keys/key_writes.h"
-#include "schema/keys/last_value_table.h"
 #include "schema/text/json_views.h"
 #include "schema/util/printable.h"
 #include "schema/util/quantity.h"
@@ -118,14 +117,6 @@ void tell_of_skipped(const ConsumerProblem& problem) {
              std::to_string(problem.from.value) + ": " + problem.status.message);
 }
 
-void tell_of_omissions(const KeyListing& listing, const std::string& topic) {
-    std::ranges::for_each(listing.problems, tell_of_skipped);
-    if (!listing.is_complete) {
-        complain("note: topic " + topic + " is not compacted, so only the newest " + std::to_string(kListedOffsets) +
-                 " records of each partition were read; keys with only older ones are missing");
-    }
-}
-
 void tell_of_wildcards(const KeyListing& listing, const std::vector<std::string>& filters) {
     const auto has_star = [](const std::string& each) { return each.find('*') != std::string::npos; };
     if (listing.records.empty() && std::ranges::any_of(filters, has_star))
@@ -227,8 +218,8 @@ int kv_list(const Context& context, const KvArguments& arguments) {
         std::erase_if(listing->records, [&](const KeyRecord& record) { return record.timestamp_ms >= before_ms; });
     }
     const bool is_printed = print_listing(*printer, *listing);
-    tell_of_omissions(*listing, arguments.topic);
-    return is_printed && listing->problems.empty() ? kDone : kLeftUndone;
+    std::ranges::for_each(listing->problems, tell_of_skipped);
+    return is_printed && listing->is_complete ? kDone : kLeftUndone;
 }
 
 int kv_watch(const Context& context, const KvArguments& arguments) {
@@ -242,11 +233,13 @@ int kv_watch(const Context& context, const KvArguments& arguments) {
     catch_stop_signals();
     std::signal(SIGPIPE, SIG_IGN);
     if (!print_listing(*printer, watch->present)) return kDone;
-    tell_of_omissions(watch->present, arguments.topic);
+    std::ranges::for_each(watch->present.problems, tell_of_skipped);
+    const bool is_complete = watch->present.is_complete;
     tell_of_wildcards(watch->present, arguments.filters);
     const std::size_t keys = std::exchange(watch->present, {}).records.size();
     complain(std::to_string(keys) + (keys == 1 ? " key has a value" : " keys have a value") + "; watching for changes");
-    return follow_changes(context, arguments, *printer, *watch->changes);
+    const int code = follow_changes(context, arguments, *printer, *watch->changes);
+    return code == kDone && !is_complete ? kLeftUndone : code;
 }
 
 }  // namespace sedge::cli

@@ -81,7 +81,7 @@ class KeyListing:
 
     records: tuple[Record, ...]
     is_complete: bool = True
-    """False if the topic is not compacted, and only the newest million offsets of a partition were read."""
+    """False if there are gaps."""
     gaps: tuple[Gap, ...] = ()
     """Damaged records, for whose keys the listing may have an older value or none."""
 

@@ -155,6 +155,14 @@ def test_a_search_says_that_it_has_not_seen_everything(node):
     assert sedge.lines("consume", "t", "--key", "old", "-e") == ["value"]
 
 
+def test_a_silent_key_is_listed_behind_a_million_newer_records(node):
+    sedge = Sedge(node)
+    sedge.run("topic", "create", "t")
+    sedge.run("produce", "t", "--input", "json", stdin=b'{"key": "dead", "value": "1", "timestamp": "-3d"}')
+    sedge.run("produce", "t", "-k", "busy", "-z", "lz4", stdin=b"2\n" * 1_000_100)
+    assert sedge.lines("kv", "list", "t", "--older-than", "1h") == ["dead\t1"]
+
+
 def test_an_index_beyond_its_budget_is_refused_and_reported(new_node):
     node = new_node(options=["--key-index-memory", "1MB"]).start()
     sedge = Sedge(node)

@@ -72,7 +72,7 @@ class WatchedLog {
 
     std::map<Offset, KeyRecord> records_;
     Offset start_, end_, horizon_, compacted_to_, position_;
-    WatchedKeys keys_{true, nullptr};
+    WatchedKeys keys_{nullptr};
     Values shown_;
     int writes_ = 0, reviews_ = 0;
 };

@@ -19,7 +19,6 @@ class Loss(NamedTuple):
     """The record at the reader's position, or the one before it, is damaged or lost."""
 
     partition: int
-    position: int
     is_ahead: bool
 
 

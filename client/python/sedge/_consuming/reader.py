@@ -188,7 +188,7 @@ class PartitionReader:
 
     def _report_loss(self, is_ahead: bool) -> None:
         if self._options.is_watch:
-            self._emit(Loss(self._partition.partition, self._position.offset, is_ahead))
+            self._emit(Loss(self._partition.partition, is_ahead))
 
     async def _pass_expired(self, log_start: int) -> None:
         if self._options.if_expired == "stop":

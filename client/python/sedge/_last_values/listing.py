@@ -20,8 +20,6 @@ from ..records import Gap, KeyListing, Record, TopicPartition
 from .key_order import Past, is_later, is_stray, last_of, partition_counts, sighting_of
 from .watched_keys import WatchedKeys
 
-LISTED_OFFSETS = 1_000_000
-"""Of a topic that is not compacted, a listing reads so many of each partition's newest offsets."""
 # Compaction may have replaced a record by one behind the end at which a listing aimed, so it aims at newer ends.
 _MOST_ENDS = 4
 _WAIT_MS = 500
@@ -38,8 +36,7 @@ async def read_snapshot(router: Router, topic: str, wanted: RecordFilter, for_wa
     """Sees every write that was acknowledged before the call. The router's timeout bounds each pause, not the whole."""
     info, watched = await describe(router, topic), None
     if for_watch:
-        lookback = None if "compact" in info.config.get("cleanup", "") else LISTED_OFFSETS
-        watched = WatchedKeys(topic, lookback, Past(partition_counts(info), router.mesh_id))
+        watched = WatchedKeys(topic, Past(partition_counts(info), router.mesh_id))
     return await _Reader(router, info, wanted, watched).read()
 
 
@@ -56,7 +53,6 @@ class _Reader:
         self._rivals: dict[bytes, list[Record]] = {}  # the last records of a key's other partitions
         self._counts = partition_counts(topic)
         self._gaps: list[Gap] = []
-        self._is_complete = True
         self._unexplained_key: bytes | None = None
 
     async def read(self) -> Snapshot:
@@ -72,7 +68,7 @@ class _Reader:
             for partition, mark in marks.items():
                 self._watched.on_moved(partition.partition, mark.position.offset)
         records = tuple(record for _, record in sorted(self._last.items()) if record.value is not None)
-        return Snapshot(KeyListing(records, self._is_complete, tuple(self._gaps)), marks, self._watched)
+        return Snapshot(KeyListing(records, not self._gaps, tuple(self._gaps)), marks, self._watched)
 
     async def _has_stray_keys(self) -> bool:
         """The get also makes the mesh keep the tombstones that hide records in unexpected partitions."""
@@ -89,8 +85,6 @@ class _Reader:
 
     async def _read_partition(self, partition: TopicPartition, start: int) -> Position:
         end = await resolve_start(self._router, partition, "end", "uncommitted")
-        if "compact" not in self._topic.config.get("cleanup", "") and end - start > LISTED_OFFSETS:
-            start, self._is_complete = end - LISTED_OFFSETS, False
         position = Position(start)
         for _ in range(_MOST_ENDS):
             position, end = await self._read_up_to(partition, position, end)

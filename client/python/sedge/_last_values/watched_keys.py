@@ -34,7 +34,6 @@ class _Entry(NamedTuple):
 
 @dataclass
 class _Review:
-    first: int
     seen_to: int
     """The records from here on may be new."""
     new_from: int
@@ -62,14 +61,13 @@ class _Log:
 
 
 class WatchedKeys:
-    def __init__(self, topic: str, lookback: int | None, past: Past) -> None:
-        """`lookback` is the number of offsets that a listing reads, or None if it reads all."""
+    def __init__(self, topic: str, past: Past) -> None:
         self.past = past
-        self._topic, self._lookback = topic, lookback
+        self._topic = topic
         self._logs: defaultdict[int, _Log] = defaultdict(_Log)
         self._shown: dict[bytes, int] = {}  # the partition whose entry counts
         self._rivalled: set[bytes] = set()  # other partitions may have entries of these keys
-        self._wanted_reviews: dict[int, int] = {}
+        self._wanted_reviews: set[int] = set()
         self._tombstones = 0
 
     def on_listed(self, records: Iterable[Record]) -> None:
@@ -85,7 +83,7 @@ class WatchedKeys:
         """The listing or a seek has put the reader there."""
         log = self._logs[partition]
         if log.review is not None:
-            self._want_review(partition, log.review.first)
+            self._wanted_reviews.add(partition)
         log.position, log.review = position, None
 
     def has_read(self, partition: int | None) -> bool:
@@ -123,8 +121,8 @@ class WatchedKeys:
             log.review.has_horizon_moved = True
             if horizon <= log.review.seen_to:
                 return
-        if (first := min((each.offset for each in log.entries.values() if each.has_value), default=horizon)) < horizon:
-            self._want_review(partition, first)
+        if any(each.has_value and each.offset < horizon for each in log.entries.values()):
+            self._wanted_reviews.add(partition)
 
     def on_bounds(self, bounds: LogBounds) -> list[Record]:
         """Returns the changes that are certain now."""
@@ -134,18 +132,16 @@ class WatchedKeys:
         return self._advance_review(log, bounds) + self._advance_start(log, bounds)
 
     def on_loss(self, loss: Loss) -> None:
-        """A node does not say where a stretch of lost records begins."""
         log = self._logs[loss.partition]
         if log.review is None or not loss.is_ahead:
-            offsets = [loss.position, *(each.offset for each in log.entries.values())]
-            self._want_review(loss.partition, min(offsets))
+            self._wanted_reviews.add(loss.partition)
 
     def on_replaced(self, partition: int, read_to: int, offset: int) -> None:
         """The reader has gone back to `offset`, perhaps so far that it meets overwritten values again."""
         log = self._logs[partition]
         log.replaced_to = max(log.replaced_to, read_to, log.review.new_from if log.review else 0)
         self.on_moved(partition, offset)
-        self._want_review(partition, offset)
+        self._wanted_reviews.add(partition)
         log.start, log.trimmed = 0, None
 
     def on_topic_deleted(self) -> list[Record]:
@@ -159,10 +155,10 @@ class WatchedKeys:
         """Takes the reader's position, and returns the offset to which it must go back."""
         log = self._logs[partition]
         # Older values count again when newer ones are lost, which may also happen unnoticed during the review.
-        listed_from = 0 if self._lookback is None else position - self._lookback
-        log.position = first = min(max(min(self._wanted_reviews.pop(partition), listed_from), log.start), position)
+        log.position = first = min(log.start, position)
+        self._wanted_reviews.remove(partition)
         in_doubt = {key for key, entry in log.entries.items() if entry.offset >= first}
-        log.review, log.replaced_to = _Review(first, position, max(position, log.replaced_to), in_doubt), 0
+        log.review, log.replaced_to = _Review(position, max(position, log.replaced_to), in_doubt), 0
         return first
 
     def _entry_of(self, record: Record) -> _Entry:
@@ -180,9 +176,6 @@ class WatchedKeys:
                 return False
         self._shown[key] = record.partition
         return True
-
-    def _want_review(self, partition: int, first: int) -> None:
-        self._wanted_reviews[partition] = min(first, self._wanted_reviews.get(partition, first))
 
     def _advance_review(self, log: _Log, bounds: LogBounds) -> list[Record]:
         review = log.review
@@ -206,7 +199,7 @@ class WatchedKeys:
         if review.has_horizon_moved and (
             differing or any(each.has_value or each.offset >= log.horizon for each in missing.values())
         ):
-            self._want_review(bounds.partition, review.first)
+            self._wanted_reviews.add(bounds.partition)
         changes = []
         for record in differing:
             # Its tombstone may have expired between two responses.
@@ -247,8 +240,7 @@ class WatchedKeys:
         self._rivalled.remove(key)
         rivals = [log.entries.pop(key) for log in self._logs.values() if key in log.entries]
         if any(each.has_value for each in rivals):
-            for each in rivals:
-                self._want_review(each.sighting.partition, each.offset)
+            self._wanted_reviews.update(each.sighting.partition for each in rivals)
 
     def _count_tombstone(self) -> None:
         """A tombstone's entry only hides the older records that a slower partition has yet to deliver."""
