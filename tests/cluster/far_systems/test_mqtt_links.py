@@ -555,6 +555,34 @@ def test_a_bad_record_goes_to_the_dead_letter_topic(site, new_broker, new_device
     wait_until(lambda: Sedge(site).advice("link_dead_letters"), "the notice in health")
 
 
+@pytest.mark.parametrize(
+    ("version", "header", "cause"),
+    [
+        ("5", {"name": "zmq.frame", "value_base64": "/wA="}, "a further ZeroMQ frame"),
+        ("5", {"name": "checksum", "value_base64": "/wA="}, "cannot carry its header 'checksum'"),
+        ("5", {"name": "trace", "value": "two\nlines"}, "cannot carry its header 'trace'"),
+        ("3.1.1", {"name": "zmq.frame", "value": "text"}, "need MQTT 5"),
+    ],
+    ids=["binary_frame", "binary_header", "control_character", "frame_3.1.1"],
+)
+def test_no_part_of_a_record_is_left_out(site, broker, new_device, version, header, cause):
+    reader = new_device(broker, "#")
+    text = [{"name": "unit", "value": "C"}, {"name": "zmq.key_delimiter", "value": "\t"}]
+    records = [
+        {"key": "k", "value": "part", "header_list": [*text, header]},
+        {"key": "k", "value": "whole", "header_list": text},
+    ]
+    Sedge(site).run("topic", "create", "t")
+    Sedge(site).run("produce", "t", "--input", "json", stdin=json.dumps(records).encode())
+    link = [url(broker), "--push", "t", "--mqtt-version", version]
+    link_to(site, *link)
+    wait_for_link(site, "far", lambda link: cause in str(link["stall"] and link["stall"]["message"]), cause)
+    link_to(site, *link, "--replace", "--dead-letter", "refused")
+    assert reader.next().payload == b"whole"
+    wait_for_link(site, "far", lambda link: link["dead_letters"] == 1, "one letter")
+    assert [each["value"] for each in dead_letters(site)] == ["part"]
+
+
 # --- Failover ---
 
 

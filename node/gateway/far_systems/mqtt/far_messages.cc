@@ -11,6 +11,8 @@
 namespace sedge::gateway::link {
 namespace {
 
+constexpr std::string_view kZmqFrameHeader = "zmq.frame";
+
 void append_url_escaped(std::string_view text, std::string& out) {
     constexpr std::string_view kPlain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~",
                                kDigits = "0123456789ABCDEF";
@@ -24,6 +26,50 @@ void append_url_escaped(std::string_view text, std::string& out) {
 Status too_large_message(std::size_t bytes, std::size_t most) {
     return {ErrorCode::record_too_large,
             "its message has " + std::to_string(bytes) + " bytes, and the broker takes " + std::to_string(most)};
+}
+
+// MQTT has no place for these, and they are no part of the message.
+bool is_note_of_sedge(std::string_view name) {
+    return name == kEchoProperty || name == "zmq.key_delimiter" || name == "mqtt.user.sedge.writer" ||
+           (name.starts_with("mqtt.") && !name.starts_with("mqtt.user.") && name != "mqtt.correlation_data" &&
+            name != "mqtt.content_type" && name != "mqtt.response_topic");
+}
+
+// The first header of `record` that is not among the properties that were made of it. User properties keep their order.
+const RecordHeader* find_left_out(const RecordView& record, const mqtt::Properties& properties) {
+    auto next = properties.user_properties.begin();
+    for (const RecordHeader& each : record.headers) {
+        if (is_note_of_sedge(each.name)) continue;
+        const std::string_view value = as_text(each.value);
+        while (next != properties.user_properties.end() && next->name == kEchoProperty) ++next;
+        if (next != properties.user_properties.end() && each.name.ends_with(next->name) && value == next->value) {
+            ++next;
+            continue;
+        }
+        const bool is_own_property = (each.name == "mqtt.correlation_data" && properties.correlation_data) ||
+                                     (each.name == "mqtt.content_type" && properties.content_type) ||
+                                     (each.name == "mqtt.response_topic" && properties.response_topic);
+        if (!is_own_property) return &each;
+    }
+    return nullptr;
+}
+
+// Version 3.1.1 has no properties at all. It may leave out headers of text, but no part of a message's data.
+Status check_headers(const RecordView& record, mqtt::Version version, const mqtt::Publish& publish) {
+    if (record.headers.empty()) return {};
+    const bool has_properties = version == mqtt::Version::v5;
+    const RecordHeader* lost =
+        has_properties ? find_left_out(record, publish.properties)
+                       : find_left_out(record, mqtt::MqttMessage(record).to_publish(mqtt::Version::v5, 0).properties);
+    if (lost != nullptr && lost->name == kZmqFrameHeader)
+        return {ErrorCode::invalid_record,
+                "it has a further ZeroMQ frame, and MQTT carries those only as text of up to 64 KB"};
+    if (lost != nullptr)
+        return {ErrorCode::invalid_record, "MQTT cannot carry its header '" + printable(excerpt(lost->name)) +
+                                               "'; it takes up to 1000 headers of text without control characters"};
+    if (!has_properties && std::ranges::count(record.headers, kZmqFrameHeader, &RecordHeader::name) != 0)
+        return {ErrorCode::invalid_record, "it has further ZeroMQ frames, which need MQTT 5"};
+    return {};
 }
 
 }  // namespace
@@ -84,6 +130,7 @@ Status FarMessages::check(const RecordView& record, const BatchExtension& way, c
         return invalid("the service allows " + std::to_string(profile_.max_topic_bytes) + " bytes");
     if (static_cast<std::size_t>(std::ranges::count(topic_, '/')) >= profile_.max_topic_levels)
         return invalid("the service allows " + std::to_string(profile_.max_topic_levels) + " levels");
+    if (Status status = check_headers(record, terms_.version, *publish); !status.ok()) return status;
     const std::size_t bytes = mqtt::encoded_size(terms_.version, *publish);
     if (bytes > terms_.max_packet_bytes) return too_large_message(bytes, terms_.max_packet_bytes);
     if (bytes <= profile_.max_message_bytes) return {};
