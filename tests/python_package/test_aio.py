@@ -165,3 +165,20 @@ def test_two_tasks_cannot_read_at_once(node, topic):
                 await asyncio.gather(consumer.poll(), consumer.poll())
 
     run(main)
+
+
+@pytest.mark.parametrize("loop_over", [lambda consumer: consumer, aio.Consumer.records], ids=["itself", "records"])
+def test_the_next_loop_begins_with_the_record_at_which_one_has_raised(node, topic, loop_over):
+    fill(node.address, topic, numbers(3))
+
+    async def work():
+        seen = []
+        async with aio.Consumer(node.address, topic, group=topic) as consumer:
+            for fatal in (1, 2):
+                with contextlib.suppress(ZeroDivisionError):
+                    async for record in loop_over(consumer):
+                        seen.append(record.offset)
+                        1 / (record.offset - fatal)
+        return seen
+
+    assert run(work) == [0, 1, 1, 2]

@@ -1,5 +1,6 @@
 """Consumer groups: what is committed when, and how partitions move."""
 
+import contextlib
 import shutil
 import signal
 
@@ -43,9 +44,13 @@ def test_the_record_in_hand_is_not_committed(node, admin, topic):
     assert admin.describe_group(topic).members == ()
 
 
-@pytest.mark.parametrize(
-    "read", [lambda consumer: consumer.poll(PATIENCE_S, 1000), next, lambda consumer: take(consumer, 1)]
-)
+def take_and_commit(consumer):
+    records = take(consumer, 1)
+    consumer.commit()
+    return records
+
+
+@pytest.mark.parametrize("read", [lambda consumer: consumer.poll(PATIENCE_S, 1000), next, take_and_commit])
 def test_an_interrupted_read_hands_out_nothing(node, admin, topic, read):
     fill(node.address, topic, numbers(700))
     interrupts, seen = {b"0", b"650"}, []
@@ -65,6 +70,48 @@ def test_an_interrupted_read_hands_out_nothing(node, admin, topic, read):
                 consumer.commit()
                 assert committed(admin, topic) == {0: len(seen)}
     assert values(seen) == numbers(700) and not interrupts
+
+
+@pytest.mark.parametrize("fatal", [0, 150, 299])
+def test_the_next_loop_begins_with_the_record_at_which_one_has_raised(node, admin, topic, fatal):
+    for first in (0, 150):
+        fill(node.address, topic, numbers(150, first))
+    failures, done = [fatal, fatal], []
+    with sedge.Consumer(node.address, topic, group=topic, commit_every_ms=1) as consumer:
+        while len(done) < 300:
+            with contextlib.suppress(ZeroDivisionError):
+                for record in consumer.records(timeout=PATIENCE_S):
+                    if record.offset in failures:
+                        1 / (failures.pop() - fatal)
+                    done.append(record.offset)
+                    if record.offset == 299:
+                        break
+    assert (done, failures, committed(admin, topic)) == (list(range(300)), [], {0: 299})
+
+
+@pytest.mark.parametrize(
+    ("between", "following"),
+    [
+        (lambda consumer, _: consumer.commit(), 2),
+        (lambda consumer, topic: consumer.commit({(topic, 0): 2}), 2),
+        (lambda consumer, topic: consumer.commit({(topic, 0): 1}), 1),
+        (lambda consumer, _: next(consumer), 3),
+    ],
+)
+def test_a_finished_record_does_not_come_again(node, topic, between, following):
+    fill(node.address, topic, numbers(5))
+    with sedge.Consumer(node.address, topic, group=topic) as consumer:
+        take(consumer, 2)
+        between(consumer, topic)
+        assert take(consumer, 1)[0].offset == following
+
+
+def test_a_loop_goes_on_behind_a_record_that_cannot_be_deserialized(node, topic):
+    fill(node.address, topic, [b"no number", b"1"])
+    with sedge.Consumer(node.address, topic, group=topic, value_deserializer=int) as consumer:
+        with pytest.raises(sedge.DeserializationError):
+            take(consumer, 1)
+        assert values(take(consumer, 1)) == [1]
 
 
 def test_a_failed_record_can_be_retried_with_seek(node, topic):
@@ -163,7 +210,7 @@ def test_a_group_waits_for_its_topic_and_reads_each_new_one_from_its_beginning(n
 def test_a_member_continues_after_a_node_briefly_did_not_know_its_topic(node, proxy, topic):
     fill(node.address, topic, numbers(1))
     with sedge.Consumer(proxy.address, topic, group=topic) as consumer:
-        take(consumer, 1)
+        next(consumer)
         errors = ["unknown_topic"]
         proxy.on_request = lambda api, _: errors.pop() if api == "fetch" and errors else None
         fill(node.address, topic, numbers(1))
@@ -190,7 +237,7 @@ def test_a_log_that_lost_its_end_is_noticed(new_node, tmp_path, loses_whole_epoc
             node.start()
         fill(node.address, "t", [b"lost"] * 3)
         for consumer in (assigned, member):
-            assert take(consumer, 8)[-1].value == b"lost"
+            assert [next(consumer) for _ in range(8)][-1].value == b"lost"
             consumer.pause()
         node.kill()
         shutil.rmtree(node.data)
@@ -200,7 +247,7 @@ def test_a_log_that_lost_its_end_is_noticed(new_node, tmp_path, loses_whole_epoc
         with pytest.raises(sedge.OffsetOutOfRangeError, match="truncated or replaced"):
             assigned.poll(PATIENCE_S)
         member.resume()
-        seen = take(member, 6)
+        seen = [next(member) for _ in range(6)]
         # If the new epoch is below the lost one, nothing shows where the logs part, and the member reads all again.
         resumed = seen[0].offset
         assert resumed == 5 or (resumed == 0 and loses_whole_epoch)

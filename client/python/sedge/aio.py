@@ -155,12 +155,14 @@ class Consumer(ConsumerBase):
     def __aiter__(self) -> Consumer:
         # Not a generator, which would end for good when asyncio.wait_for() cancels one of its steps.
         self._io.check_open()
+        self._begin_loop()
         return self
 
     async def __anext__(self) -> Record:
         cursor = self._inbox.current
-        cursor.finished = index = cursor.handed
-        if index >= cursor.limit:
+        if (index := cursor.handed) < cursor.limit:
+            cursor.finished = index
+        else:
             is_readable = self._io.is_open or self._io.is_forked
             if not is_readable or (following := await self._next_cursor(math.inf)) is None:
                 raise StopAsyncIteration
@@ -174,6 +176,7 @@ class Consumer(ConsumerBase):
         """Yields records until none has arrived for `timeout` seconds, or until the consumer is closed."""
         seconds, handout = check_seconds("timeout", timeout), self._handout
         self._io.check_open()
+        self._begin_loop()
         while self._io.is_open or self._io.is_forked:
             cursor = await self._next_cursor(seconds)
             if cursor is None:

@@ -19,9 +19,10 @@ class Consumer(ConsumerBase):
             for record in consumer:
                 print(record.key, record.value)
 
-    A record counts as finished, and can be committed, once the application reads again or calls commit(). If a loop
-    ends by `break` or by an exception and the consumer is then closed, the group gets the record in hand again. A new
-    loop over the same consumer continues after that record, unless seek() goes back to it.
+    A record counts as finished, and can be committed, once its loop asks for the next, or the application calls poll(),
+    next() or commit(). If an exception or `break` ends a group's loop, the record in hand comes again: in the next loop
+    over this consumer, or at another member. Call commit() after `break` if you have handled it. Without a group, and
+    within a transaction, a new loop continues after that record, unless seek() goes back to it.
     """
 
     _waiter_type = BlockingWaiter
@@ -45,6 +46,7 @@ class Consumer(ConsumerBase):
         """Yields records until none has arrived for `timeout` seconds, or until the consumer is closed."""
         seconds, handout = check_seconds("timeout", timeout), self._handout
         self._io.check_open()
+        self._begin_loop()
         while self._io.is_open or self._io.is_forked:
             cursor = run_blocking(self._next_cursor(seconds))
             if cursor is None:

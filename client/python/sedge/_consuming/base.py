@@ -136,6 +136,7 @@ class ConsumerBase(Client):
         self._work: Work | None = None  # the transaction whose outcome the positions do not reflect yet
         self._offered: tuple[Positions, Texts] = {}, {}  # what that transaction commits
         self._is_reading = False
+        self._repeats_unfinished = False
         self._inbox.has_news = True
         self._start_io(self._service)
         self._on_created()
@@ -194,15 +195,29 @@ class ConsumerBase(Client):
             await self._finish_change()
 
     def _take(self, cursor: Cursor | None, max_records: int) -> list[Record]:
+        self._handout.is_in_loop = False
         try:
             return [] if cursor is None else self._handout.take(cursor, max_records)
         except DeserializationError:
             raise
         except BaseException:  # such as KeyboardInterrupt: the application never gets what was taken so far
-            rewound = self._handout.take_back(self._fetcher.assigned.values())
-            if self._io.is_open:
-                self._begin_change(self._service.fetch_again(rewound))
+            self._take_back()
             raise
+
+    def _take_back(self) -> None:
+        rewound = self._handout.take_back(self._fetcher.assigned.values())
+        if rewound and self._io.is_open:
+            self._begin_change(self._service.fetch_again(rewound))
+
+    def _begin_loop(self) -> None:
+        """A group's loop begins with the record at which the last one was left. An exception looks like a `break`.
+
+        Within a transaction, the record's results may have been sent already; an abort brings it again.
+        """
+        if self._handout.is_in_loop and self._member is not None and self._work is None:
+            self._repeats_unfinished = True
+            self._inbox.current.limit = 0
+        self._handout.is_in_loop = True
 
     async def _next_cursor(self, timeout: float) -> Cursor | None:
         """Marks the handed records as finished, and waits for more. None after the timeout, or after close()."""
@@ -211,10 +226,16 @@ class ConsumerBase(Client):
             raise RuntimeError("this consumer is already being read; use it from one thread or task at a time")
         self._is_reading = True
         try:
+            deadline = monotonic() + timeout
+            if self._repeats_unfinished:
+                if not await self._finish_change(timeout):
+                    return None
+                self._take_back()
+                self._repeats_unfinished = False
             self._handout.finish_handed()
             await self._waiter.share_loop()
             self._begin_start()
-            return await self._wait_for_cursor(monotonic() + timeout)
+            return await self._wait_for_cursor(deadline)
         except ClosedError:
             if self._io.is_open:
                 raise
@@ -336,6 +357,9 @@ class ConsumerBase(Client):
         elif isinstance(offsets, Mapping):
             chosen = {self._progress_of(pair): check_int("an offset", offset) for pair, offset in offsets.items()}
             positions = {each: _position_up_to(positions.get(each), each, offset) for each, offset in chosen.items()}
+            for each, position in positions.items():
+                if each.cursor is not None and each.cursor.handed_position() == position:
+                    each.cursor.finish()
         else:
             raise wrong_type("offsets", "a dict from (topic, partition) to the next offset", offsets)
         await self._run(member.commit(positions, check_metadata(metadata, [each.partition for each in positions])))
@@ -353,6 +377,7 @@ class ConsumerBase(Client):
 
     async def _offsets_to_commit(self, metadata: Metadata | None) -> dict[str, object] | None:
         await self._start()
+        self._handout.finish_handed()
         handed = self._handed_positions()
         texts = check_metadata(metadata, [each.partition for each in handed])
         positions = {

@@ -24,6 +24,8 @@ class Handout:
         self.deserializes = key is not None or value is not None
         self.sift: Callable[[list[Record]], list[Record] | None] | None = None
         """Chooses the records to hand out. If it returns None, it is asked again after the news."""
+        self.is_in_loop = False
+        """The last record went to a `for` loop, which has not finished it unless it has asked for the next."""
         self._inbox, self._key, self._value = inbox, key, value
         self._unfinished: list[Cursor] = []
         self._decoding: tuple[Batch, Iterator[list[Record]]] | None = None
@@ -77,7 +79,7 @@ class Handout:
         return taken
 
     def take_back(self, assigned: Iterable[Progress]) -> list[Progress]:
-        """Undoes an interrupted take(). Returns the partitions that have to be fetched again."""
+        """Undoes the handing out of unfinished records. Returns the partitions that have to be fetched again."""
         rewound = []
         for progress in assigned:
             cursor = progress.cursor
@@ -99,6 +101,7 @@ class Handout:
             error = deserialization_error(record, cause)
             if skips_failure:
                 cursor.handed += 1
+                self.is_in_loop = False  # the next loop goes on behind this record
             raise error from cause
         record = Record(topic, partition, offset, key, value, headers, timestamp_ms, origin)
         cursor.handed += 1
