@@ -106,7 +106,8 @@ class Producer {
   public:
     // Does not wait for a connection: the first send() to a topic does.
     explicit Producer(ConnectOptions connect = {}, ProducerOptions options = {});
-    // Reports what is not yet acknowledged as failed. Call flush() first. Aborts an open transaction, and waits up to 2 s for the coordinator.
+    // Flushes for up to `delivery_timeout_ms`, and reports what is left as failed: to its callbacks, and records without one on stderr. Call
+    // abandon() first to end at once. An open transaction is aborted instead, with a wait of up to 2 s for the coordinator.
     ~Producer();
     Producer(const Producer&) = delete;
     Producer& operator=(const Producer&) = delete;

@@ -188,7 +188,10 @@ class WorkerLoop {
         auto delivery = producer_->submit(letter);
         while (delivery.wait_for(std::chrono::milliseconds(kWorkerSliceMs)) != std::future_status::ready) {
             Status waiting{ErrorCode::timed_out, "a dead letter is not acknowledged yet"};
-            if (is_ending()) return waiting;
+            if (is_ending()) {
+                producer_->abandon();  // its destructor would wait for the mesh; the job is not committed
+                return waiting;
+            }
             if (options_.on_wait) options_.on_wait(waiting);
         }
         return delivery.get().status;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cinttypes>
+#include <cstdio>
 #include <random>
 #include <utility>
 
@@ -51,12 +53,18 @@ Producer::Impl::Impl(ConnectOptions connect, ProducerOptions options)
       connection_(std::move(connect), this) {}
 
 Producer::Impl::~Impl() {
-    {
-        Lock lock(mutex_);
-        transaction_.abort({});
-        wait_until_settled(lock, kLastAbortMs);
-    }
+    Lock lock(mutex_);
+    unheard_failures_ = 0;  // stats() could show the earlier ones
+    transaction_.abort({});
+    wait_until_settled(lock, kLastAbortMs);
+    lock.unlock();
+    if (!is_transactional()) (void)flush(options_.delivery_timeout_ms);
     abandon();
+    lock.lock();
+    if (unheard_failures_ == 0 || is_transactional()) return;
+    // There is no callback to tell, and nobody can call stats() any more.
+    (void)std::fprintf(stderr, "libsedge: a producer has ended with %" PRIu64 " unacknowledged %s: %s\n", unheard_failures_,
+                       unheard_failures_ == 1 ? "record" : "records", last_unheard_failure_.message.c_str());
 }
 
 Status Producer::Impl::send(const ProducerRecord& record, DeliveryCallback done) {

@@ -123,6 +123,8 @@ class Producer::Impl final : public Connection::Worker {
     std::uint64_t flushes_ = 0;                                // calls of flush() so far
     std::map<std::uint64_t, std::size_t> unreported_batches_;  // by the number of flushes before
     bool abandoning_ = false;
+    std::uint64_t unheard_failures_ = 0;  // failed records that had no callback
+    Status last_unheard_failure_;
     TransactionState transaction_;
     std::condition_variable settled_;  // the coordinator has responded
     GroupConsumer* group_ = nullptr;   // whose offsets belong to the transaction

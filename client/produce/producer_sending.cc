@@ -149,11 +149,14 @@ void Producer::Impl::deliver(const Partition& partition, OutgoingBatch& batch, c
     delivery.partition = partition.index;
     delivery.maybe_stored = batch.maybe_stored;
     if (stored != nullptr) delivery.durable_copies = stored->durable_copies;
-    std::uint64_t place = 0;
+    std::uint64_t place = 0, unheard = 0;
     for (auto& report : batch.reports) {
         if (stored != nullptr) delivery.offset = stored->offset + place++;
         delivery.tag = report.tag;
-        if (report.done) report.done(delivery);
+        if (report.done)
+            report.done(delivery);
+        else
+            ++unheard;
     }
     // The last two: the topic may take smaller batches than before, or need keys.
     if (status.code == ErrorCode::unknown_topic || status.code == ErrorCode::unknown_partition || status.code == ErrorCode::record_too_large ||
@@ -161,6 +164,10 @@ void Producer::Impl::deliver(const Partition& partition, OutgoingBatch& batch, c
         look_up_again(partition.topic);
     const Lock lock(mutex_);
     if (!status.ok()) transaction_.abort(status);
+    if (!status.ok() && unheard != 0) {
+        unheard_failures_ += unheard;
+        last_unheard_failure_ = status;
+    }
     if (const auto found = unreported_batches_.find(batch.flushes_before); --found->second == 0) unreported_batches_.erase(found);
     (status.ok() ? stats_.acknowledged : stats_.failed) += batch.count();
     stats_.buffered_bytes -= batch.budget_bytes;

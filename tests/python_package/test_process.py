@@ -25,6 +25,20 @@ def test_exit_sends_the_records_and_leaves_the_group(node, admin, topic):
     assert admin.describe_group(topic).members == ()
 
 
+def test_exit_gives_each_record_its_delivery_timeout(node, proxy, topic):
+    program = """
+        import sys, sedge
+        sedge._runtime.process_exit._GRACE_S = 0.01
+        sedge.Producer(sys.argv[1], delivery_timeout_ms=int(sys.argv[3])).send(sys.argv[2], b"late")
+    """
+    refusals = ["not_leader"] * 5
+    proxy.on_request = lambda api, _: refusals.pop() if api == "produce" and refusals else None
+    assert run_python(program, proxy.address, topic, "600000") == (0, "", "")
+    assert values(read_all(node.address, topic)) == [b"late"]
+    proxy.on_request = lambda api, _: "not_leader" if api == "produce" else None
+    assert "1 record for partition 0" in run_python(program, proxy.address, topic, "300")[2]
+
+
 def test_a_failure_at_exit_is_printed(proxy, topic):
     proxy.on_request = lambda api, _: "not_authorized" if api == "produce" else None
     _, _, errors = run_python("import sys, sedge; sedge.Producer(sys.argv[1]).send(sys.argv[2])", proxy.address, topic)

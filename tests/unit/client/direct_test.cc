@@ -248,4 +248,22 @@ TEST_CASE("a consumer reads from the replica nearest to it, and goes on without 
     CHECK(read == all);
 }
 
+TEST_CASE("a producer's destructor sends the pending records, or reports them", "[direct]") {
+    Three mesh;
+    std::vector<Status> reports;
+    const auto send_and_end = [&](std::uint32_t timeout_ms, bool is_reachable) {
+        Producer producer(mesh.connect(), {.linger_ms = kLongMs, .delivery_timeout_ms = timeout_ms});
+        const auto report = [&](const Delivery& delivery) { reports.push_back(delivery.status); };
+        REQUIRE(producer.send({.topic = "t", .value = as_bytes("pending")}, report).ok());
+        if (is_reachable) return;
+        for (test::FakeBroker* each : {&mesh.given, &mesh.b, &mesh.c}) each->stop();
+    };
+    send_and_end(2 * kLongMs, true);
+    CHECK(mesh.given.values("t") == std::vector<std::string>{"pending"});
+    send_and_end(200, false);
+    REQUIRE(reports.size() == 2);
+    CHECK(reports[0].ok());
+    CHECK(!reports[1].ok());
+}
+
 }  // namespace sedge

@@ -19,7 +19,7 @@ from .termination import run_before_termination
 from .threads import wait_for_ending_threads
 from .waiting import block_on
 
-_GRACE_S = 10.0  # for clients that were not closed
+_GRACE_S = 10.0  # for consumers, and for producers after a signal
 _LAST_STEP_S = 2.0
 _AFTER_OTHER_FINALIZERS = -1000
 
@@ -38,16 +38,26 @@ def _close(threads: list[IoThread], grace: float) -> None:
     log.print_pending_warnings()
 
 
-def _flush_all() -> None:
-    """Leaves the producers open, except those that run out of time. Closing them logs their records as failed."""
+def _flush_all(seconds: float = math.inf) -> None:
+    """Leaves the producers open, except those that run out of time. Closing them logs their records as failed.
+
+    Without `seconds`, each record has its delivery timeout, as in close().
+    """
     flushes: dict[IoThread, Promise[Any]] = {}
     for thread in running_threads():
         if thread.flush is not None:
             flushes[thread] = thread.ended
             with contextlib.suppress(ClosedError):
                 flushes[thread] = thread.submit(thread.flush(math.inf))
-    _wait_for(flushes.values(), _GRACE_S)
-    _close([thread for thread, flush in flushes.items() if not flush.is_done], 0)
+    try:
+        _wait_for(flushes.values(), seconds)
+    finally:  # also after Ctrl-C
+        _close([thread for thread, flush in flushes.items() if not flush.is_done], 0)
+
+
+def _flush_and_close_all(flush_seconds: float = math.inf) -> None:
+    _flush_all(flush_seconds)
+    _close(running_threads(), _GRACE_S)
 
 
 class _InterpreterExit:
@@ -56,18 +66,18 @@ class _InterpreterExit:
     The handler therefore only flushes. CPython drops all handlers once the last has run, and that closes the clients.
     """
 
-    _grace: float | None = None
+    _flush_seconds: float | None = None
 
     def __call__(self) -> None:
-        deadline = monotonic() + _GRACE_S
-        _flush_all()
-        self._grace = max(deadline - monotonic(), _LAST_STEP_S)
+        is_interrupted = isinstance(getattr(sys, "last_value", None), KeyboardInterrupt)
+        self._flush_seconds = _GRACE_S if is_interrupted else math.inf
+        _flush_all(self._flush_seconds)
         if sys.implementation.name != "cpython":
             self.__del__()
 
     def __del__(self) -> None:
-        if self._grace is not None:
-            _close(running_threads(), self._grace)
+        if self._flush_seconds is not None:
+            _flush_and_close_all(self._flush_seconds)
             wait_for_ending_threads(_LAST_STEP_S)
 
 
@@ -89,7 +99,7 @@ class _WorkerExit:
         if util.process.parent_process() is None and not is_importing_main:
             return
         if is_producer and (process.daemon or is_importing_main):  # it is not yet known whether this is a daemon
-            run_before_termination(_flush_all)
+            run_before_termination(lambda: _flush_all(_GRACE_S))
         if self._watched_pid != os.getpid() and sys.modules["multiprocessing"].get_start_method(True) != "spawn":
             self._watched_pid = os.getpid()
             if is_importing_main:  # the worker is about to clear its finalizers
@@ -108,12 +118,12 @@ class _WorkerExit:
             with contextlib.suppress(RuntimeError):
                 threading.Thread(target=self._close_after_threads, name="sedge-exit", daemon=False).start()
                 return
-        _close(running_threads(), _GRACE_S)
+        _flush_and_close_all()
 
     def _close_after_threads(self) -> None:
         while threads := self._application_threads():
             threads[0].join()
-        _close(running_threads(), _GRACE_S)
+        _flush_and_close_all()
 
     @staticmethod
     def _application_threads() -> list[threading.Thread]:
