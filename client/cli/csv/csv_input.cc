@@ -127,7 +127,7 @@ void add_input_options(CLI::App& produce_command, CsvArguments& arguments) {
         "the time of day, if --time-column has only the date (default: what the file shows)")
         ->needs("--time-column");
     add("--time-zone", arguments.time_zone, "ZONE",
-        "the zone of times that name none: Europe/Oslo, +01:00 or local (default: UTC)")
+        "the zone of times that name none: Europe/Oslo, +01:00, UTC or local")
         ->needs("--time-column");
     add("--text-column", arguments.text_columns, "NAME", "keep this column as text; may be repeated")
         ->allow_extra_args(false);

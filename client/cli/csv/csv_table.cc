@@ -344,7 +344,7 @@ Status Table::check_records(const RecordCheck& check, Notes& notes) const {
             return row.line == last_line_ ? with_footer_advice(row, error_at(row.line, status.message))
                                           : error_at(row.line, status.message);
     }
-    return clock && clock->has_assumed_utc() ? check_utc_is_meant(notes) : Status{};
+    return clock && clock->lacks_zone() ? missing_zone() : Status{};
 }
 
 Result<RowTime> Table::time_of(const Row& row, RowClock& clock) const {
@@ -372,13 +372,13 @@ void Table::note_last_time(const Row& row, const RowTime& time, Notes& notes) co
                         format_iso_time(time.unix_ms) + "; if that is wrong, see --date-order");
 }
 
-Status Table::check_utc_is_meant(Notes& notes) const {
+Status Table::missing_zone() const {
     for (const auto& column : {time_column_, clock_column_})
         if (column && names_offset(columns_[*column].name))
             return error_at(header_.line, "the name " + quoted_cell(columns_[*column].name) +
                                               " has a zone; give it with --time-zone");
-    notes.emplace_back("its times have no zone, and are read as UTC; see --time-zone");
-    return {};
+    return {ErrorCode::bad_request, "a time in " + time_columns_in_words() +
+                                        " has no zone; give --time-zone, such as Europe/Oslo, +01:00, UTC or local"};
 }
 
 JsonRecord Table::record_of(const Row& row, const RowTime& time) const {

@@ -72,7 +72,7 @@ class Table {
     Result<RowTime> time_of(const Row& row, RowClock& clock) const;
     std::string time_columns_in_words() const;
     void note_last_time(const Row& row, const RowTime& time, Notes& notes) const;
-    Status check_utc_is_meant(Notes& notes) const;
+    Status missing_zone() const;
     JsonRecord record_of(const Row& row, const RowTime& time) const;
 
     std::unique_ptr<const std::string> text_;  // stays in its place when the table moves

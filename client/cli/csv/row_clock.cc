@@ -58,8 +58,11 @@ Result<RowTime> RowClock::read_one(std::string_view cell, std::optional<HalfDay>
     if (iso_clock_of(cell))
         return wrong_time(cell,
                           "has no valid date; name the dates with --time-column, and this column with --clock-column");
-    const bool has_zone = cell.ends_with('Z') || cell.find('+') != std::string_view::npos || cell.ends_with(']');
-    if (const auto rare = parse_iso_time(cell); rare && (has_zone || !zone_)) return RowTime{*rare, std::string(cell)};
+    // A rare spelling, such as a week date. One that has a zone cannot take a second one.
+    const bool has_zone = !parse_iso_time(std::string(cell) + "+01:00");
+    const bool is_day = cell.find_first_of("Tt ") == std::string_view::npos;
+    if (const auto rare = parse_iso_time(cell); rare && (has_zone || (is_day && !zone_)))
+        return RowTime{*rare, std::string(cell)};
     return wrong_time(cell, "is no valid date and time; write it as 2025-03-01 12:00:00, and a zone as +01:00");
 }
 
@@ -105,7 +108,7 @@ Result<RowTime> RowClock::read_spelled(IsoTime time, std::optional<HalfDay> half
         rows_before_ = std::exchange(rows_at_last_, 0);
     }
     ++rows_at_last_;
-    has_assumed_utc_ = has_assumed_utc_ || (!zone_ && !time.time.empty());
+    lacks_zone_ = lacks_zone_ || (!zone_ && !time.time.empty());
     if (!time.time.empty()) time.zone = zone_text(*offset);
     return RowTime{static_cast<std::uint64_t>(unix_ms), time.text()};
 }

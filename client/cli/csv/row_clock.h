@@ -38,13 +38,13 @@ bool may_be_unix_seconds(std::string_view cell);
 // One for each pass over a file.
 class RowClock {
   public:
-    // An empty `zone` is UTC.
+    // An empty `zone` reads times as UTC; see lacks_zone().
     RowClock(ZoneRule zone, const TimeSpelling& spelling) : zone_(std::move(zone)), spelling_(spelling) {}
 
     // A time in the hour that repeats when summer time ends is the earlier one, until the rows' clock has gone back.
     Result<RowTime> read(const TimeCells& cells);
     // A time of day had no zone, and none was given.
-    bool has_assumed_utc() const { return has_assumed_utc_; }
+    bool lacks_zone() const { return lacks_zone_; }
 
   private:
     Result<RowTime> read_one(std::string_view cell, std::optional<HalfDay> half);
@@ -58,7 +58,7 @@ class RowClock {
     std::int64_t step_ms_ = 0;        // between the last two different times
     std::uint64_t rows_at_last_ = 0;  // that have the last time
     std::uint64_t rows_before_ = 0;   // that have the time before it
-    bool has_assumed_utc_ = false;
+    bool lacks_zone_ = false;
 };
 
 }  // namespace sedge::cli::csv

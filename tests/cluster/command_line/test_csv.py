@@ -108,6 +108,15 @@ def test_a_zone_that_does_not_fit_has_a_remedy(sedge, zone, remedy):
     assert remedy in refused.stderr
 
 
+def test_a_time_without_a_zone_is_refused(sedge):
+    export = b"t,v\n2025-03-01T11:00Z,1\n2025-03-01 12:00,2\n"
+    refused = send(sedge, "--time-column", "t", stdin=export, ok=False)
+    assert refused.returncode == 2 and b"has no zone; give --time-zone" in refused.stderr
+    assert stored(sedge) == []
+    send(sedge, "--time-column", "t", "--time-zone", "UTC", stdin=export)
+    assert stored(sedge)[1][0] == NOON_MS
+
+
 def test_a_loggers_export(sedge):
     export = b"Probe;Day;At\r\n3E12;01.03.2025;1300\r\nEND;1\r\n"
     columns = ("--key-column", "probe", "--time-column", "day", "--clock-column", "at", "--time-zone", "Europe/Oslo")

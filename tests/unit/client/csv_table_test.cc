@@ -10,6 +10,8 @@ namespace {
 
 using Values = std::vector<std::string>;
 
+int utc(std::int64_t /*unix_ms*/) { return 0; }
+
 // The records' values, or the error alone.
 Values values_of_file(std::string bytes, const TableOptions& options = {}) {
     Notes notes;
@@ -26,7 +28,7 @@ std::string notes_on_file(const std::string& bytes, const TableOptions& options 
     return notes.empty() ? "" : notes.front();
 }
 
-std::vector<std::uint64_t> timestamps_of_file(std::string bytes, ZoneRule zone = {}) {
+std::vector<std::uint64_t> timestamps_of_file(std::string bytes, ZoneRule zone = utc) {
     Notes notes;
     auto table = Table::open(std::move(bytes), {.time_column = "t", .zone = std::move(zone)}, notes);
     INFO((table.ok() ? "" : table.status().message));
@@ -133,7 +135,15 @@ TEST_CASE("every assumption is noted", "[csv_table]") {
     CHECK_THAT(notes_on_file("a,b\nx,1\nTotal,1\n"), Catch::Contains("line 3 looks like a total"));
     CHECK_THAT(notes_on_file("t\n2503011300\n", {.time_column = "t"}), Catch::Contains("is read as 2049"));
     CHECK_THAT(notes_on_file(",b\n1,2\n"), Catch::Contains("column_1"));
-    CHECK_THAT(notes_on_file("t\n2025-03-01 12:00\n", {.time_column = "t"}), Catch::Contains("read as UTC"));
+}
+
+TEST_CASE("a time of day without a zone is refused", "[csv_table]") {
+    const auto first_of = [](const std::string& file) { return values_of_file(file, {.time_column = "t"}).at(0); };
+    for (const std::string file : {"t\n2025-03-01 12:00", "t\n202503011200", "t,time\n2025-03-01,12:00"})
+        CHECK_THAT(first_of(file), Catch::Contains("has no zone; give --time-zone"));
+    CHECK_THAT(first_of("t\n2025-W09-6T12:00"), Catch::Contains("and a zone as +01:00"));
+    for (const std::string cell : {"2025-03-01", "2025-03-01T12:00:00Z", "2025-W09-6", "2025-W09-6T12:00-05:00"})
+        CHECK(first_of("t\n" + cell) == R"({"t":")" + cell + R"("})");
 }
 
 TEST_CASE("a time is the same in every spelling", "[csv_table]") {
@@ -165,7 +175,8 @@ TEST_CASE("AM and PM may have a column of their own", "[csv_table]") {
          {"t,Time,x\n2025-03-01,12:30,AM\n2025-03-01,1:00,PM", "AM/PM,t\na.m.,2025-03-01 0:30\np.m.,2025-03-01 1:00",
           "t,shift\n2025-03-01 0:30,PM\n2025-03-01 13:00,AM"})
         CHECK(timestamps_of_file(file) == timestamps_of_file("t\n2025-03-01 00:30\n2025-03-01 13:00"));
-    CHECK_THAT(notes_on_file("shift,t\nPM,2025-03-01 1:00", {.time_column = "t"}), Catch::Contains("name it AM/PM"));
+    CHECK_THAT(notes_on_file("shift,t\nPM,2025-03-01 1:00", {.time_column = "t", .zone = utc}),
+               Catch::Contains("name it AM/PM"));
     CHECK_THAT(values_of_file("t,x\n2025-03-01 1:00,PM\n2025-03-01 2:00,", {.time_column = "t"}).at(0),
                Catch::Contains("line 3"));
 }
@@ -199,9 +210,10 @@ TEST_CASE("a date and a time of day in two columns make one timestamp", "[csv_ta
                  "t;Run time;Time\n2025-03-14;01:00;21:05", "t;Время\n2025-03-14;21:05\n2025-03-14;21:06");
     INFO(file);
     CHECK(timestamps_of_file(file).at(0) == 1'741'986'300'000);
-    CHECK_THAT(
-        notes_on_file(file, {.time_column = "t", .date_order = file.ends_with("PM") ? DateOrder::mdy : DateOrder::dmy}),
-        Catch::Contains("make its times"));
+    CHECK_THAT(notes_on_file(file, {.time_column = "t",
+                                    .date_order = file.ends_with("PM") ? DateOrder::mdy : DateOrder::dmy,
+                                    .zone = utc}),
+               Catch::Contains("make its times"));
 }
 
 TEST_CASE("a column that may be no time of day is named, and not used", "[csv_table]") {
@@ -218,7 +230,7 @@ TEST_CASE("a column that may be no time of day is named, and not used", "[csv_ta
 }
 
 TEST_CASE("the user may name the time of day, or exclude it", "[csv_table]") {
-    const TableOptions options{.time_column = "t", .clock_column = "c"};
+    const TableOptions options{.time_column = "t", .clock_column = "c", .zone = utc};
     const auto last_of = [&](const std::string& first, const std::string& last) {
         return notes_on_file("t,c\n2025-03-14," + first + "\n2025-03-14," + last, options);
     };
