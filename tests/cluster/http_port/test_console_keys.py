@@ -123,6 +123,17 @@ def test_an_edit_does_not_overwrite_a_change_unseen(node: Node, browser: Browser
     assert browser.texts("[data-action=delete]") == [], "a browser would resolve the dots, and address the topic"
 
 
+def test_an_edit_that_the_node_cannot_check_is_refused(node: Node, browser: Browser) -> None:
+    api = topic_with(node, {"k": "1"}, cleanup="compact")
+    browser.open(node, "topics/t/keys?selected=k")
+    browser.find("[data-action=edit]").click()
+    browser.fill("dialog [name=value]", "mine")
+    write(api, {"k": "theirs"})
+    submit(browser)
+    browser.wait_for("partitions_fixed=true", ".refusal")
+    assert api.get("/topics/t/keys/k?format=json")["value"] == "theirs"
+
+
 def test_a_record_is_published_and_a_topic_is_configured(node: Node, browser: Browser) -> None:
     api = topic_with(node, {"k": "first"})
     browser.open(node, "topics/t/records")
@@ -144,7 +155,7 @@ def test_a_record_is_published_and_a_topic_is_configured(node: Node, browser: Br
 def test_only_a_permission_brings_controls_that_write(new_node, keys, browser: Browser) -> None:
     node = new_node(keys=keys).start()
     sedge = Sedge(node)
-    sedge.run("topic", "create", "t", "--config", "cleanup=compact")
+    sedge.run("topic", "create", "t", "--config", "cleanup=compact", "--config", "partitions_fixed=true")
     sedge.run("produce", "t", "-K", "|", stdin=b"dev/ann/limit|1\ndev/bob/limit|2\n")
     sedge.run("user", "add", "ann", "--password-stdin", stdin=b"password 1")
     sedge.run("acl", "allow", "ann", "read", "--topic", "t")

@@ -82,27 +82,26 @@ export function publishRecord(topic, { writableKeys }, model, onDone) {
 /** @param {object} topic @param {object} record */
 export const isEditable = (topic, { key }) => Boolean(topic.config.cleanup?.includes("compact")) && key != null && fitsPath(key);
 
-/** Changes a key only if it still has the value that the user has seen, where the topic allows such a condition. */
+/** Changes a key only if it still has the value that the user has seen. */
 class KeyChange {
   element;
   #path;
-  #isChecked;
   #seen;
 
   /** @param {object} topic @param {object} record */
   constructor(topic, record) {
     this.#path = ["topics", topic.topic, "keys", record.key];
-    this.#isChecked = topic.config.partitions_fixed === "true";
     this.#seen = record;
     this.element = html("div", { class: "present" },
-      !this.#isChecked && hint("This overwrites any change that someone has made meanwhile. With partitions_fixed=true on the topic, the node would check."));
+      topic.config.partitions_fixed !== "true" &&
+        hint("First set partitions_fixed=true on the topic's page. Without it the node cannot rule out that you overwrite someone else's change, and refuses."));
   }
 
   /** @param {"PUT" | "DELETE"} method @param {Uint8Array} [body] */
   async send(method, body) {
     const condition = this.#seen ? { "If-Match": `"${this.#seen.offset}"` } : { "If-None-Match": "*" };
     try {
-      return await change(method, this.#path, { body, headers: this.#isChecked ? condition : {} });
+      return await change(method, this.#path, { body, headers: condition });
     } catch (error) {
       if (error.status !== PRECONDITION_FAILED) throw error;
     }
