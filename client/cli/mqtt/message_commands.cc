@@ -160,7 +160,8 @@ Context with_given_timeout(Context context) {
 int complain_of_listing() {
     complain(
         "the change is stored, but the retained messages do not show it yet; `sedge cluster health` tells whether a "
-        "node with an MQTT port is down, a transaction is open, or the retained messages are at their limit");
+        "node with an MQTT port is down, a transaction is open, or the retained messages have reached "
+        "mqtt_max_retained");
     return kLeftUndone;
 }
 

@@ -7,9 +7,10 @@ import time
 import pytest
 
 from harness import Mesh, Sedge, wait_until
+from harness.node import PATIENCE_S
 from http_client import Api
 from link_support import LINK_USER, add_user, create_link
-from mqtt_support import Device, mosquitto, stored, with_mqtt
+from mqtt_support import Device, mosquitto, mqtt_address, stored, with_mqtt
 
 
 def listed(sedge, *topic_filter):
@@ -247,8 +248,44 @@ def test_a_node_that_lacks_the_rules_of_the_files_publishes_nothing(new_node, tm
     assert b"with an MQTT port" in Sedge(plain).run("mqtt", "publish", "f/valve", "open", ok=False).stderr
 
 
-def test_a_programs_record_beyond_the_limit_is_reported(new_node):
+def test_a_publish_beyond_the_limit_is_refused_and_the_old_message_stays(new_node):
+    node = with_mqtt(new_node(options=["--mqtt-max-retained", "64KB"])).start()
+    publish, large = ("pub", node, "-r", "-t", "photo"), b"x" * 80_000
+    mosquitto(*publish, "-q", "1", "-m", "small")
+    for qos in ("1", "2"):
+        mosquitto(*publish, "-q", qos, "-V", "mqttv311", "-s", stdin=large, ok=False)
+        command = [
+            "mosquitto_pub",
+            "-h",
+            "127.0.0.1",
+            "-p",
+            str(mqtt_address(node)[1]),
+            "-V",
+            "5",
+            "-q",
+            qos,
+            "-r",
+            "-t",
+            "photo",
+            "-s",
+        ]
+        assert (
+            b"Quota exceeded"
+            in subprocess.run(command, input=large, capture_output=True, timeout=PATIENCE_S, check=False).stderr
+        )
+    assert stored(node) == [("photo", "small")]
+    mosquitto(*publish, "-q", "0", "-s", stdin=large)
+    wait_until(lambda: len(stored(node)) == 2, "the message of QoS 0 is stored")
+    assert mosquitto("sub", node, "-t", "photo", "-C", "1") == "small\n"
+
+
+def test_a_programs_record_beyond_the_limit_is_reported_and_the_old_message_stays(new_node):
     node = with_mqtt(new_node(options=["--mqtt-max-retained", "64KB"])).start()
     retain(Sedge(node), "photo", "small")
     Sedge(node).run("produce", "mqtt", "-k", "photo", "-H", "mqtt.retain=1", stdin=b"x" * 80_000)
     wait_until(lambda: "a record is not retained" in node.log(), "the log tells of the limit")
+    refused = retain(Sedge(node), "photo", "y" * 80_000, ok=False)
+    assert refused.returncode == 5 and b"mqtt_max_retained" in refused.stderr
+    assert listed(Sedge(node)) == {"photo": "small"}
+    node.restart()
+    assert mosquitto("sub", node, "-t", "photo", "-C", "1") == "small\n"

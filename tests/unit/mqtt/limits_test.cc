@@ -104,7 +104,7 @@ TEST_CASE("sessions, subscriptions and retained messages have limits", "[limits]
     const std::string payload(2'000, 'x');
     CHECK(first.publish("a", payload, kQos1, true) == Reason::success);
     world.pass(100);
-    CHECK(first.publish("b", payload, kQos1, true) == Reason::success);
+    CHECK(first.publish("b", payload, kQos1, true) == Reason::quota_exceeded);
     CHECK(counters_of(world).rejected_retained == 1);
     CHECK(first.publish("a", payload, kQos1, true) == Reason::success);
     CHECK(first.publish("a", "", kQos1, true) == Reason::success);
@@ -115,19 +115,18 @@ TEST_CASE("sessions, subscriptions and retained messages have limits", "[limits]
     CHECK(first.closed_for == Reason::packet_too_large);
 }
 
-TEST_CASE("at the limit of retained bytes a message is delivered, and leaves no older one retained", "[limits]") {
+TEST_CASE("at the limit of retained bytes a publish is refused, and the older message stays", "[limits]") {
     MqttWorld world(11, 1, {.max_packet_bytes = 4096, .max_retained_bytes = 3'000});
     ScriptedClient door(world, lasting_connect("door")), panel(world, clean_connect("panel"));
     panel.subscribe({"door", kQos1});
     const std::string too_long(3'500, 'x');
     for (const mq::QoS qos : {kQos1, kQos2}) {
         CHECK(door.publish("door", "shut", qos, true) == Reason::success);
-        CHECK(door.publish("door", too_long, qos, true) == Reason::success);
-        CHECK(panel.take(2) == Texts{"shut", too_long});
+        CHECK(door.publish("door", too_long, qos, true) == Reason::quota_exceeded);
+        CHECK(panel.take(1) == Texts{"shut"});
         ScriptedClient late(world, clean_connect("late"));
         late.subscribe({"door", kQos1});
-        world.pass(1'000);
-        CHECK(late.messages.empty());
+        CHECK(late.take(1) == Texts{"shut"});
     }
 }
 

@@ -81,6 +81,15 @@ Handling PublishIntake::take(const Publish& publish, bool marks_local) {
         services.records.make(publish, core_.context().wall_ms(), marks_local ? core_.client_id() : "");
     const std::string version = publish.retain ? retained.version_for(record) : std::string();
     core_.complete(record, topic, version);
+    if (publish.retain && may_retain && !retained.has_capacity_for(record)) {
+        const std::string cause = "a message is not retained: the retained messages have reached mqtt_max_retained";
+        if (publish.qos != QoS::at_most_once) return refuse(publish, Reason::quota_exceeded, MqttProblem::limit, cause);
+        // No refusal would reach the client, so the message is at least stored and delivered.
+        core_.wire.report(MqttProblem::limit, cause);
+        Publish plain = publish;
+        plain.retain = false;
+        return take(plain, marks_local);
+    }
     if (!has_topic || !may_retain) {
         const bool is_down = has_topic ? retained.is_down() : topic.is_down();
         return is_down && publish.qos == QoS::at_most_once ? relay_only(record) : core_.wait();
@@ -124,8 +133,7 @@ Handling PublishIntake::store(const Publish& publish, MappedTopic& topic, const 
         if (services.context.memory.queued_bytes >= kMaxTotalQueuedBytes / 2 || core_.has_unstored())
             return core_.wait();
         used_queues_.clear();
-        core_.lease->stage(
-            {&topic, pack_record(record), publish.retain, publish.id, !publish.retain || core_.may_retain(record)});
+        core_.lease->stage({&topic, pack_record(record), publish.retain, publish.id});
     } else if (const Handling handling = enqueue(publish, topic, record, pending); !pending.stored.batch) {
         return handling;
     }
@@ -181,8 +189,7 @@ void PublishIntake::queue_retained(PartitionQueue& queue, PartitionQueue& copies
                                    Pending& pending) {
     const MappedTopic& topic = queue.topic();
     const RetainedPlace place = core_.services.retained.bound_in(topic, queue.partition());
-    const RetainedCopy copy(core_.may_retain(record) ? record : as_cleared(record), topic.name(), topic.id_tag(),
-                            place);
+    const RetainedCopy copy(record, topic.name(), topic.id_tag(), place);
     const bool follows_unstored = place.is_known() && queue_record(queue, record, pending);
     pending.retained = follows_unstored
                            ? core_.services.queues.add_behind(pending.stored, copies, copy.record(), core_.source,

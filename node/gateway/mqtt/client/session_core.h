@@ -79,7 +79,7 @@ struct SessionCore {
     }
     // Stores the session. What is sent in order from now on leaves only when that is done.
     void store_before_sending() { wire.hold_until(lease->write(SessionLease::Content::state)); }
-    // At the limit a message still reaches its subscribers. It then clears the retained one, which it has outdated.
+    // A will cannot be refused. At the limit it clears the retained message, which would show the device as alive.
     bool may_retain(const RecordView& record) {
         if (services.retained.has_capacity_for(record)) return true;
         wire.report(MqttProblem::limit, "a message is not retained: the retained messages have reached their limit");

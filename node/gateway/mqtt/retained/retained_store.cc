@@ -202,9 +202,8 @@ bool RetainedStore::fits(const RecordView& record, bool reports) const {
         return false;
     }
     if (reports)
-        context_.report_gap(
-            "'" + std::string(excerpt(name_of(record))) +
-            "' is left without a retained message, because its record is too large or has too many headers");
+        context_.report_gap("a record for '" + std::string(excerpt(name_of(record))) +
+                            "' is not retained, because it is too large or has too many headers");
     return false;
 }
 
@@ -243,7 +242,12 @@ void RetainedStore::on_record(const MappedTopic& topic, std::uint32_t partition,
         context_.report_gap(
             "a program's record for '" + std::string(excerpt(name_of(kept))) +
             "' is dated before the retained message from a link, so it replaces that only in this mesh");
-    if (!is_copied && !fits(kept, !is_published_here)) value.set_record(as_cleared(kept));
+    if (!is_copied && !fits(kept, !is_published_here)) {
+        // It is too late to refuse the record. The older message takes its place, so that no node retains it later.
+        const RetainedValue* old = is_known && !is_published_here ? &known->second.latest() : nullptr;
+        const bool keeps_old = old != nullptr && old->has_payload && old->topic == &topic && !old->is_gone();
+        value.set_record(keeps_old ? old->message().record : as_cleared(kept));
+    }
     const auto slot = slot_for(name_of(kept));
     if (is_copied) {
         slot->second.copy.place = value.place;
