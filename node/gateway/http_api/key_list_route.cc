@@ -90,7 +90,9 @@ void KeyListing::read_all() {
     next_page_.reset();
     table_ = std::make_unique<LastValueTable>(topic_, own_mesh_);
     for (const PartitionInfo& each : topic_.partitions) {
-        const bool is_too_long = !is_compacted(topic_) && each.high_watermark > each.start + kListedOffsets;
+        // The silent keys are those with the oldest records.
+        const bool is_too_long =
+            !is_compacted(topic_) && !before_ms_ && each.high_watermark > each.start + kListedOffsets;
         is_complete_ = is_complete_ && !is_too_long;
         sources_.push_back(
             {{each.partition, is_too_long ? Offset{each.high_watermark.value - kListedOffsets} : each.start}});

@@ -161,6 +161,8 @@ def test_a_silent_key_is_listed_behind_a_million_newer_records(node):
     sedge.run("produce", "t", "--input", "json", stdin=b'{"key": "dead", "value": "1", "timestamp": "-3d"}')
     sedge.run("produce", "t", "-k", "busy", "-z", "lz4", stdin=b"2\n" * 1_000_100)
     assert sedge.lines("kv", "list", "t", "--older-than", "1h") == ["dead\t1"]
+    page = Api(node).get("/topics/t/keys?older_than=1h")
+    assert page["complete"] and [each["key"] for each in page["records"]] == ["dead"]
 
 
 def test_an_index_beyond_its_budget_is_refused_and_reported(new_node):
