@@ -175,7 +175,7 @@ def grow_and_shrink(new_node):
     for partition in "012345":
         numbers = [int(value) for index, value in stored if index == partition]
         assert numbers == sorted(numbers)
-    assert rest.lines("consume", "t", "-g", "g", "-e") == []
+    assert rest.lines("consume", "t", "-g", "g", "-e") == group.lines[-1:]  # in doubt, after a signal
 
     def longest_wait(times):
         return max(at - max(began, producer.sent_at[number - 1]) for number, at in times)
