@@ -1,7 +1,7 @@
 // Links between meshes: their definitions, their status, and the requests that manage them (protocol version 2,
 // protocol/links.md). The requests and responses are alternatives of RequestBody and ResponseBody.
 //
-// A link belongs to the mesh that opens the connection. No type here but CreateLinkRequest holds a secret.
+// A link belongs to the mesh that opens the connection. No type here but CreateLinkRequest holds a readable secret.
 #pragma once
 
 #include <cstddef>
@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "schema/bytes.h"
 #include "schema/ids.h"
 #include "schema/link_remote.h"
 #include "schema/origin_history.h"
@@ -252,7 +253,21 @@ struct NoteLinkRequest {
     LinkMemory memory{};
 };
 
-// To these four: the link as it is now, or as it was before its deletion.
+// A link as a backup holds it. Unlike other responses, `link.memory` has the starts.
+struct SealedLink {
+    LinkDefinition link;
+    Buffer secrets{};           // its key and credentials as the mesh stores them, sealed under the mesh secret
+    bool lacks_secret = false;  // it needs a key or credentials that `secrets` does not have
+    bool operator==(const SealedLink&) const = default;
+};
+
+// "restore_link": adds the link, paused, unless the mesh has one of its name. The response has a warning if the node
+// cannot open its secrets.
+struct RestoreLinkRequest {
+    SealedLink sealed;
+};
+
+// To these five: the link as it is now, or as it was before its deletion.
 struct LinkResponse {
     LinkDefinition link;
     bool changed = true;    // false: it was like this before the request
@@ -262,6 +277,13 @@ struct LinkResponse {
 // "list_links": all links without LinkStatus::topics, or the one that is named, with them.
 struct ListLinksRequest {
     std::string_view link{};
+};
+
+// "export_links"
+struct ExportLinksRequest {};
+
+struct ExportLinksResponse {
+    std::vector<SealedLink> links;  // by name
 };
 
 struct LinkInfo {

@@ -245,7 +245,8 @@ using RequestBody =
                  ReadMqttRetainedRequest, NoteLinkRequest, WatchTopicsRequest, DigestKeysRequest, AddZmqEntryRequest,
                  RemoveZmqEntryRequest, ListZmqEntriesRequest, ReportSiteRequest, ExpectSitesRequest, ForgetSiteRequest,
                  ListSitesRequest, ListMqttClientsRequest, ConsumerHeartbeatRequest, DescribeMembersRequest,
-                 ListLossesRequest, AcknowledgeLossesRequest, NotePositionsRequest, FindSlowestGroupsRequest>;
+                 ListLossesRequest, AcknowledgeLossesRequest, NotePositionsRequest, FindSlowestGroupsRequest,
+                 ExportLinksRequest, RestoreLinkRequest, RestoreZmqEntryRequest, ResumeZmqEntryRequest>;
 
 struct Request {
     std::uint64_t correlation_id = 0;

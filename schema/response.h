@@ -247,7 +247,8 @@ using ResponseBody = std::variant<HelloResponse, MetadataResponse, TopicResponse
                                   RevocationsResponse, OriginHistoryResponse, MqttRulesResponse, GetKeyResponse, InvitationsResponse,
                                   FindMqttTopicResponse, MqttRetainedResponse, WatchTopicsResponse, DigestKeysResponse,
                                   ZmqEntriesResponse, ReportSiteResponse, SitesResponse, MqttClientsResponse,
-                                  ConsumerHeartbeatResponse, DescribeMembersResponse, LossesResponse, SlowestGroupsResponse>;
+                                  ConsumerHeartbeatResponse, DescribeMembersResponse, LossesResponse, SlowestGroupsResponse,
+                                  ExportLinksResponse>;
 
 struct Response {
     std::uint64_t correlation_id = 0;

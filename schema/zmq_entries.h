@@ -41,7 +41,7 @@ struct ZmqDefinition {
 // The values of ZmqSocketStatus::state.
 namespace socket_state {
 inline constexpr std::string_view kStarting = "starting", kRunning = "running", kStuck = "stuck", kFailed = "failed",
-                                  kStopping = "stopping", kUnknown = "unknown";
+                                  kStopping = "stopping", kPaused = "paused", kUnknown = "unknown";
 }
 
 // One entry at one node. The counts begin when the node opens the socket.
@@ -74,6 +74,16 @@ struct AddZmqEntryRequest {
     bool replace = false;
 };
 
+// "restore_zmq_entry": adds an entry, paused if it connects. An entry that the mesh has already stays as it is.
+struct RestoreZmqEntryRequest {
+    ZmqDefinition entry;
+};
+
+// "resume_zmq_entry"
+struct ResumeZmqEntryRequest {
+    std::string_view name;
+};
+
 // "remove_zmq_entry"
 struct RemoveZmqEntryRequest {
     std::string_view name;
@@ -84,7 +94,7 @@ struct ListZmqEntriesRequest {
     bool stored_only = false;  // without sockets and the entries of files, for which the node asks the others
 };
 
-// To all three. A change lists no entries.
+// To all of these. A change lists no entries.
 struct ZmqEntriesResponse {
     std::vector<ZmqEntryInfo> entries{};
     bool changed = false;

@@ -12,6 +12,8 @@ inline constexpr std::array kLinkApis{
     api<DeleteLinkRequest, LinkResponse>("delete_link").since(2),
     api<NoteLinkRequest, LinkResponse>("note_link").since(2),
     api<ListLinksRequest, ListLinksResponse>("list_links").since(2).read_only(),
+    api<ExportLinksRequest, ExportLinksResponse>("export_links").since(2).read_only(),
+    api<RestoreLinkRequest, LinkResponse>("restore_link").since(2),
     api<OriginCursorsRequest, OriginCursorsResponse>("origin_cursors").since(2).at_leader().read_only(),
     api<OriginHistoryRequest, OriginHistoryResponse>("origin_history").since(2).at_leader().read_only(),
     api<WatchTopicsRequest, WatchTopicsResponse>("watch_topics").since(2).read_only(),
@@ -154,6 +156,21 @@ inline constexpr auto kFields<AlterLinkRequest> =
 
 template <>
 inline constexpr auto kFields<DeleteLinkRequest> = Table{required("link", &DeleteLinkRequest::link)};
+
+// Backups hold links in this form, too.
+template <>
+inline constexpr auto kFields<SealedLink> =
+    Table{required("link", &SealedLink::link), optional("secrets", &SealedLink::secrets),
+          optional("lacks_secret", &SealedLink::lacks_secret)};
+
+template <>
+inline constexpr auto kFields<RestoreLinkRequest> = Table{required("sealed", &RestoreLinkRequest::sealed)};
+
+template <>
+inline constexpr auto kFields<ExportLinksRequest> = Table{};
+
+template <>
+inline constexpr auto kFields<ExportLinksResponse> = Table{required("links", &ExportLinksResponse::links)};
 
 template <>
 inline constexpr auto kFields<LinkResponse> =

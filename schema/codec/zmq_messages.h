@@ -8,6 +8,8 @@ namespace sedge::codec {
 
 inline constexpr std::array kZmqApis{
     api<AddZmqEntryRequest, ZmqEntriesResponse>("add_zmq_entry").since(2),
+    api<RestoreZmqEntryRequest, ZmqEntriesResponse>("restore_zmq_entry").since(2),
+    api<ResumeZmqEntryRequest, ZmqEntriesResponse>("resume_zmq_entry").since(2),
     api<RemoveZmqEntryRequest, ZmqEntriesResponse>("remove_zmq_entry").since(2),
     api<ListZmqEntriesRequest, ZmqEntriesResponse>("list_zmq_entries").since(2).read_only(),
 };
@@ -39,6 +41,12 @@ inline constexpr auto kFields<ZmqEntryInfo> =
 template <>
 inline constexpr auto kFields<AddZmqEntryRequest> =
     Table{required("entry", &AddZmqEntryRequest::entry), optional("replace", &AddZmqEntryRequest::replace)};
+
+template <>
+inline constexpr auto kFields<RestoreZmqEntryRequest> = Table{required("entry", &RestoreZmqEntryRequest::entry)};
+
+template <>
+inline constexpr auto kFields<ResumeZmqEntryRequest> = Table{required("name", &ResumeZmqEntryRequest::name)};
 
 template <>
 inline constexpr auto kFields<RemoveZmqEntryRequest> = Table{required("name", &RemoveZmqEntryRequest::name)};

@@ -39,7 +39,7 @@ json_views::Json entry_view(const ZmqEntryInfo& info) {
 
 std::string_view state_of(const ZmqEntryInfo& info) {
     for (const std::string_view state : {socket_state::kFailed, socket_state::kStuck, socket_state::kStopping,
-                                         socket_state::kStarting, socket_state::kRunning}) {
+                                         socket_state::kStarting, socket_state::kRunning, socket_state::kPaused}) {
         if (std::ranges::count(info.sockets, state, &ZmqSocketStatus::state) != 0) return state;
     }
     return socket_state::kUnknown;

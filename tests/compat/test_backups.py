@@ -1,9 +1,10 @@
 """Every later release restores the backups of earlier ones.
 
 backups/format-N.tar.xz holds a backup, and in expected.json what a mesh has to show after its restore. Release 0.2
-wrote formats 1 and 2, and 0.3 adds format 3. To write the sample of a new format, run this file:
+wrote formats 1 and 2, and 0.3 format 3. Release 0.4 wrote format-3-of-0.4, which has the fields that it added.
+Format 4 has links. To write the sample of a new format, run this file:
 
-    SEDGE_BIN=build/bin PYTHONPATH=tests/cluster python3 tests/compat/test_backups.py N
+    SEDGE_BIN=build/bin PYTHONPATH=tests/cluster python3 tests/compat/test_backups.py N [NAME]
 """
 
 from __future__ import annotations
@@ -20,11 +21,26 @@ import pytest
 
 import streams
 from backup_support import content, numbered, varied_records
-from harness import Client, Node, Nodes, Sedge
+from harness import Client, Keys, Node, Nodes, Sedge
 from harness.mosquitto import password_line
-from samples import missing_from
+from link_support import remote_options
+from samples import WRITER_HOSTS, WRITER_PORT, missing_from
 
 SAMPLES = Path(__file__).parent / "backups"
+NOWHERE = f"{WRITER_HOSTS['n1']}:{WRITER_PORT}"
+
+
+def definitions_of(sedge: Sedge) -> dict[str, Any]:
+    def fields(rows: list[dict[str, Any]], *names: str) -> list[dict[str, Any]]:
+        return [{name: each.get(name) for name in names} for each in rows]
+
+    links = [sedge.json("link", "describe", each["link"]) for each in sedge.json("link", "list")["links"]]
+    return {
+        "links": fields(links, "link", "remotes", "push", "pull", "as", "keep_until_sent", "created_ms"),
+        "entries": fields(sedge.json("zmq", "list")["entries"], "name", "socket", "connect", "topic", "config"),
+        "rules": fields(sedge.json("mqtt", "rule", "list")["rules"], "filter", "topic"),
+        "expectations": sedge.json("site", "list")["expectations"],
+    }
 
 
 def shown_by(node: Node) -> Any:
@@ -38,7 +54,7 @@ def shown_by(node: Node) -> Any:
         name: [each["offsets"], each.get("offset_details")] for name, each in described.items() if each["offsets"]
     }
     access = sedge.json("user", "list") | sedge.json("acl", "list")
-    return json.loads(json.dumps({"topics": topics, "groups": groups, **access}))
+    return json.loads(json.dumps({"topics": topics, "groups": groups, **access, **definitions_of(sedge)}))
 
 
 def part_of(actual: Any, expected: Any) -> Any:
@@ -50,7 +66,7 @@ def part_of(actual: Any, expected: Any) -> Any:
     return actual
 
 
-@pytest.mark.parametrize("name", sorted(each.name.split(".")[0] for each in SAMPLES.iterdir()))
+@pytest.mark.parametrize("name", sorted(each.name.removesuffix(".tar.xz") for each in SAMPLES.iterdir()))
 def test_an_earlier_backup_is_restored(name: str, new_node: Callable[..., Any], tmp_path: Path) -> None:
     with tarfile.open(SAMPLES / f"{name}.tar.xz") as archive:
         archive.extractall(tmp_path)
@@ -103,14 +119,28 @@ def write_what_needs_format_3(sedge: Sedge) -> None:
     sedge.run("acl", "allow", "pump", "read", "--topic", "mqtt", "--key", "orders/+")
 
 
-def write_sample(version: int, folder: Path) -> None:
-    name, nodes = f"format-{version}", Nodes(folder)
+def write_what_0_4_has_added(sedge: Sedge) -> None:
+    sedge.run("mqtt", "rule", "add", "plant/#", "plant")
+    sedge.run("site", "expect", "oslo*", "--within", "1h")
+    sedge.run("zmq", "add", "scanner", "--in", "--socket", "pull", "--connect", f"tcp://{NOWHERE}", "--topic", "scans")
+
+
+def write_what_needs_format_4(sedge: Sedge, keys: Keys) -> None:
+    sedge.run("link", "create", "open", "--remote", NOWHERE, "--push", "varied", "--keep-until-sent", "--no-wait")
+    sedge.run("link", "create", "keyed", "--remote", NOWHERE, *remote_options(keys), "--pull", "orders", "--no-wait")
+
+
+def write_sample(version: int, name: str, folder: Path) -> None:
+    nodes = Nodes(folder)
     try:
         source, target = (nodes.make(each).start() for each in ("source", "target"))
         if version >= 2:
             write_what_needs_format_2(source)
         if version >= 3:
             write_what_needs_format_3(Sedge(source))
+            write_what_0_4_has_added(Sedge(source))
+        if version >= 4:
+            write_what_needs_format_4(Sedge(source), Keys(folder / "keys"))
         back_up_a_history(Sedge(source), folder)
         assert (folder / "backup/manifest").read_bytes().startswith(b"sedge-backup %d\n" % version)
         Sedge(target).run("restore", folder / "backup")
@@ -129,4 +159,4 @@ def write_sample(version: int, folder: Path) -> None:
 
 if __name__ == "__main__":
     with tempfile.TemporaryDirectory() as scratch:
-        write_sample(int(sys.argv[1]), Path(scratch))
+        write_sample(int(sys.argv[1]), (sys.argv[2:] or [f"format-{sys.argv[1]}"])[0], Path(scratch))

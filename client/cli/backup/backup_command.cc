@@ -5,11 +5,11 @@
 #include <map>
 
 #include "client/cli/backup/commands.h"
+#include "client/cli/backup/link_backup.h"
 #include "client/cli/backup/partition_backup.h"
 #include "client/cli/backup/patterns.h"
 #include "client/cli/backup/read_offset.h"
 #include "client/cli/clocks.h"
-#include "schema/remote/remote_rules.h"
 #include "schema/topics/mqtt_topics.h"
 #include "schema/topics/topic_ancestors.h"
 #include "schema/util/quantity.h"
@@ -89,7 +89,6 @@ class BackupRun {
     void read_mqtt_rules();
     void read_zmq_entries();
     void read_site_expectations();
-    void read_link_sessions();
     std::optional<Groups> read_groups();
     std::size_t copy_for(const TopicInfo& topic);
     // Returns the topics that need another round. Both map a name to the id that the topic had before the round.
@@ -130,7 +129,7 @@ int BackupRun::run(const std::vector<TopicInfo>& topics) {
         read_mqtt_rules();
         if (!arguments_.skips_zmq) read_zmq_entries();
         read_site_expectations();
-        read_link_sessions();
+        if (!arguments_.skips_links) back_up_links(mesh_, manifest_, report_);
     }
     if (wanted.contains(std::string(kMqttRetainedTopic))) manifest_.has_all_topics = arguments_.topics.empty();
     const bool has_sessions = wanted.contains(std::string(kMqttSessionsTopic));
@@ -189,12 +188,6 @@ void BackupRun::read_mqtt_rules() {
     for (const MqttRule& rule : *rules) manifest_.mqtt_rules.emplace_back(rule.filter, rule.topic);
 }
 
-// The user may not see it, or the mesh is too old to have it.
-bool is_not_offered(const Status& status) {
-    return status.code == ErrorCode::not_authorized || status.code == ErrorCode::unknown_api ||
-           status.code == ErrorCode::unsupported_version;
-}
-
 void BackupRun::read_site_expectations() {
     const Reply reply = mesh_.call({}, ListSitesRequest{});
     if (is_not_offered(reply.status)) return;
@@ -209,19 +202,6 @@ void BackupRun::read_zmq_entries() {
     manifest_.zmq_entries.clear();
     for (const ZmqEntryInfo& each : std::get<ZmqEntriesResponse>(reply.body).entries)
         manifest_.zmq_entries.push_back(each.entry);
-}
-
-void BackupRun::read_link_sessions() {
-    const Reply reply = mesh_.call({}, ListLinksRequest{});
-    if (is_not_offered(reply.status)) return;
-    if (!reply.status.ok()) return report_.problem("the links' MQTT sessions are not backed up", reply.status);
-    manifest_.link_sessions.clear();
-    for (const LinkInfo& each : std::get<ListLinksResponse>(reply.body).links) {
-        const LinkDefinition& link = each.link;
-        if (remote_kind_of(link) != RemoteKind::mqtt || link.pull.empty()) continue;
-        manifest_.link_sessions[link.name] = {
-            {}, std::string(mqtt_session_mesh_of(link, manifest_.mesh_id)), link.memory.subscribed_as};
-    }
 }
 
 std::optional<BackupRun::Groups> BackupRun::read_groups() {

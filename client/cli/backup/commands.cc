@@ -14,7 +14,7 @@ constexpr const char* kBackupNotes =
 constexpr const char* kRestoreNotes =
     "The topics must be missing or empty. The whole backup is verified before anything changes. To finish an "
     "interrupted restore, run the same command again. MQTT devices may be connected; other writers wait until their "
-    "topic is restored.";
+    "topic is restored. Links, and ZeroMQ entries that connect, stay paused until you resume them.";
 
 void add_selection_options(CLI::App& command, Arguments& arguments) {
     command.add_option("directory", arguments.directory, "The backup's directory")->type_name("DIR")->required();
@@ -23,12 +23,13 @@ void add_selection_options(CLI::App& command, Arguments& arguments) {
                     "Only the topics that match, such as 'plant.*', and no users; may be repeated (default: all)")
         ->allow_extra_args(false)
         ->type_name("PATTERN");
-    auto* users = command.add_flag("--users", arguments.wants_users, "Include the users even with --topic");
+    auto* users = command.add_flag("--users", arguments.wants_users,
+                                   "Include the users even with --topic, or when restoring into the backup's own mesh");
     command.add_flag("--no-users", arguments.skips_users, "Leave out the users, which need the admin's key")
         ->excludes(users);
     command.add_flag("--no-groups", arguments.skips_groups, "Leave out the consumer groups' offsets");
-    command.add_flag("--no-zmq", arguments.skips_zmq,
-                     "Leave out the entries of plain ZeroMQ sockets, as for a test of a backup");
+    command.add_flag("--no-zmq", arguments.skips_zmq, "Leave out the entries of plain ZeroMQ sockets");
+    command.add_flag("--no-links", arguments.skips_links, "Leave out the links");
 }
 
 }  // namespace
@@ -36,7 +37,7 @@ void add_selection_options(CLI::App& command, Arguments& arguments) {
 void add_backup_commands(CLI::App& app, Context& context) {
     const auto arguments = std::make_shared<Arguments>();
 
-    auto* save = add(app, "backup", "Copy the topics, groups and users of a running mesh into a directory",
+    auto* save = add(app, "backup", "Copy the topics, groups, users and links of a running mesh into a directory",
                      "sedge backup /mnt/usb/plant", kBackupNotes);
     add_selection_options(*save, *arguments);
     save->add_flag("--verify", arguments->only_verifies,

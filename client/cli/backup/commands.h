@@ -20,10 +20,11 @@ void add_backup_commands(CLI::App& app, Context& context);
 struct Arguments {
     std::string directory;
     std::vector<std::string> topics{};  // patterns; none: all topics
-    bool wants_users = false;           // also with `topics`
+    bool wants_users = false;           // also with `topics`, and into the backup's own mesh
     bool skips_users = false;
     bool skips_groups = false;
     bool skips_zmq = false;
+    bool skips_links = false;
     // Of a backup:
     bool only_verifies = false;
     // Of a restore:

@@ -44,6 +44,7 @@ bool has_sessions_of_users(const Manifest& manifest) {
 }
 
 std::uint64_t format_of(const Manifest& manifest) {
+    if (manifest.links && !manifest.links->empty()) return 4;
     if (std::ranges::any_of(manifest.users, needs_format_3) || has_sessions_of_users(manifest)) return 3;
     const auto has_new_fields = [](const TopicCopy& copy) {
         return std::ranges::any_of(copy.partitions, has_format_2_fields);
@@ -104,6 +105,16 @@ bool is_sound_user(const UserInfo& user) {
            std::ranges::all_of(user.permissions, is_valid);
 }
 
+// The writer would escape text that is not UTF-8.
+bool is_sound_link(const SealedLink& sealed) {
+    Buffer bytes;
+    MsgpackWriter writer(bytes);
+    codec::write_value(writer, sealed);
+    MsgpackReader reader(bytes);
+    SealedLink again;
+    return check_link_name(sealed.link.name).ok() && codec::read_value(reader, again) && again == sealed;
+}
+
 bool is_sound_manifest(const Manifest& manifest) {
     std::set<std::string_view> names;
     const auto is_sound_copy = [&](const TopicCopy& copy) {
@@ -118,7 +129,9 @@ bool is_sound_manifest(const Manifest& manifest) {
            std::ranges::all_of(manifest.copies, is_sound_copy) && manifest.users.size() <= limits::kMaxUsers &&
            std::ranges::all_of(manifest.users, is_sound_user) &&
            manifest.invitations.size() <= limits::kMaxInvitations &&
-           manifest.zmq_entries.size() <= limits::kMaxStoredZmqEntries;
+           manifest.zmq_entries.size() <= limits::kMaxStoredZmqEntries &&
+           (!manifest.links ||
+            (manifest.links->size() <= limits::kMaxLinks && std::ranges::all_of(*manifest.links, is_sound_link)));
 }
 
 // --- The fields that are not simply members ---
@@ -211,6 +224,7 @@ constexpr auto kFields<backup::Manifest> =
           always("mqtt_rules", &backup::Manifest::mqtt_rules).only_if(backup::has_mqtt_rules),
           always("invitations", &backup::Manifest::invitations).only_if(backup::has_invitations),
           optional("link_sessions", &backup::Manifest::link_sessions),
+          optional("links", &backup::Manifest::links),
           optional("zmq_entries", &backup::Manifest::zmq_entries),
           optional("site_expectations", &backup::Manifest::site_expectations),
           optional("user_ids", &backup::Manifest::user_ids),

@@ -23,7 +23,7 @@
 namespace sedge::cli::backup {
 
 // The newest. A manifest has format 1 unless it needs more.
-inline constexpr std::uint64_t kFormatVersion = 3;
+inline constexpr std::uint64_t kFormatVersion = 4;
 inline constexpr std::uint64_t kMaxManifestBytes = 256U << 20U;
 // The highest offset that a mesh can skip to.
 inline constexpr Offset kMaxOffset{1ULL << 52U};
@@ -103,9 +103,10 @@ struct Manifest {
     std::map<std::string, LinkMemory> link_sessions{};  // of the links that pull from MQTT brokers, by name
     std::vector<ZmqDefinition> zmq_entries{};
     std::vector<SiteExpectation> site_expectations{};
-    std::optional<UserIds> user_ids{};         // of `users`
-    std::optional<UserIds> latest_user_ids{};  // of the mesh, at some time after the MQTT sessions were copied
-    bool has_all_topics = false;               // of the run that has last copied the retained MQTT messages
+    std::optional<UserIds> user_ids{};               // of `users`
+    std::optional<UserIds> latest_user_ids{};        // of the mesh, at some time after the MQTT sessions were copied
+    bool has_all_topics = false;                     // of the run that has last copied the retained MQTT messages
+    std::optional<std::vector<SealedLink>> links{};  // absent: no run has read them
     bool operator==(const Manifest&) const = default;
 };
 

@@ -35,6 +35,11 @@ std::string PartitionAddress::text() const {
     return "topic '" + topic + "', partition " + std::to_string(partition.value);
 }
 
+bool is_not_offered(const Status& status) {
+    return status.code == ErrorCode::not_authorized || status.code == ErrorCode::unknown_api ||
+           status.code == ErrorCode::unsupported_version;
+}
+
 std::optional<Offset> next_offset_of(const Reply& reply) {
     const auto* error = std::get_if<ErrorResponse>(&reply.body);
     return error == nullptr ? std::nullopt : error->next_offset;

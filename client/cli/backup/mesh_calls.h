@@ -80,6 +80,9 @@ class MeshCalls final : private Connection::Worker {
 // Absent if the node is too old to tell them.
 std::optional<UserIds> ids_in(const ListUsersResponse& list);
 
+// The user may not send the request, or the node is too old to know it.
+bool is_not_offered(const Status& status);
+
 // The offset in an error response at which reading can go on.
 std::optional<Offset> next_offset_of(const Reply& reply);
 

@@ -87,6 +87,11 @@ void Report::note(std::string text) {
     notes_.push_back(std::move(text));
 }
 
+void Report::advise(std::string text) {
+    const std::lock_guard lock(mutex_);
+    advice_.push_back(std::move(text));
+}
+
 void Report::problem(std::string text) {
     const std::lock_guard lock(mutex_);
     problems_.push_back(std::move(text));
@@ -104,19 +109,21 @@ int Report::print(const Context& context, const Manifest& manifest, const Summar
     std::string text;
     if (context.json) {
         const SummaryTotals totals = totals_of(manifest, summary);
+        std::vector<std::string> notes = notes_;
+        notes.insert(notes.end(), advice_.begin(), advice_.end());
         auto topics = ordered_json::array();
         for (const std::size_t index : summary.copies) topics.push_back(copy_json(manifest.copies[index], index));
-        const ordered_json json{{"directory", summary.directory}, {"mesh_id", manifest.mesh_id},
-                                {"complete", problems_.empty()},  {"records", totals.records},
-                                {"bytes", totals.bytes},          {"copied_bytes", summary.copied_bytes},
-                                {"groups", totals.groups.size()}, {"users", summary.users},
-                                {"topics", std::move(topics)},    {"notes", notes_},
-                                {"problems", problems_}};
+        const ordered_json json{
+            {"directory", summary.directory}, {"mesh_id", manifest.mesh_id}, {"complete", problems_.empty()},
+            {"records", totals.records},      {"bytes", totals.bytes},       {"copied_bytes", summary.copied_bytes},
+            {"groups", totals.groups.size()}, {"users", summary.users},      {"topics", std::move(topics)},
+            {"notes", std::move(notes)},      {"problems", problems_}};
         text = json.dump(2, ' ', false, ordered_json::error_handler_t::replace) + "\n";
     } else {
         text = summary_text(context, manifest, summary, problems_.empty());
     }
     complain_of_each(notes_, "note: ");
+    for (const std::string& each : advice_) complain("note: " + each);
     complain_of_each(problems_, "");
     const bool is_printed = cli::print(text);
     return !problems_.empty() ? failure : is_printed ? kDone : kLeftUndone;

@@ -23,6 +23,8 @@ class Report {
   public:
     // Worth knowing, but the work is complete.
     void note(std::string text);
+    // A note that is printed however many others there are, and after them.
+    void advise(std::string text);
     // Something was not done; the command then fails.
     void problem(std::string text);
     void problem(const std::string& subject, const Status& status);
@@ -34,7 +36,7 @@ class Report {
 
   private:
     mutable std::mutex mutex_;
-    std::vector<std::string> notes_, problems_;
+    std::vector<std::string> notes_, advice_, problems_;
 };
 
 // For a failure that is not a node's error. Prints "sedge: cannot WHAT: MESSAGE" and returns kRefused.

@@ -1,8 +1,10 @@
-// `sedge restore`: checks everything, then restores topics, records, groups, users and MQTT's state, in this order.
+// `sedge restore`: checks everything, then restores topics, records, groups, users, MQTT's state and links, in this
+// order.
 //
 // The topics get their own settings last. Until then restoring_config() marks them, so a later run can continue.
 #include <algorithm>
 
+#include "client/cli/backup/link_backup.h"
 #include "client/cli/backup/mqtt_restore.h"
 #include "client/cli/backup/partition_restore.h"
 #include "client/cli/backup/restore_plan.h"
@@ -51,7 +53,7 @@ class RestoreRun {
     void restore_revocations();
     void restore_users();
     void restore_invitations();
-    void restore_link_sessions();
+    void restore_links() { backup::restore_links(mesh_, manifest_, plan_.topics, report_); }
     void restore_mqtt(bool with_rules);
     void restore_retained_of_topics();
     void finish_topics();
@@ -194,6 +196,10 @@ void RestoreRun::restore_revocations() {
 }
 
 void RestoreRun::restore_users() {
+    if (!plan_.returning_users.empty()) {
+        report_.advise("these users return with their permissions: " + join(plan_.returning_users, ", ") +
+                       ". Remove those that were removed after the backup, with `sedge user remove`");
+    }
     ParallelWork work(context_, "adding", "users");
     work.run(plan_.users.size(), [&](std::size_t i) {
         const Status status = restore_user(plan_.users[i]);
@@ -220,12 +226,15 @@ void RestoreRun::restore_invitations() {
     if (manifest_.invitations.empty()) return;
     const auto there = mesh_.invitations();
     if (!there.ok()) return report_.problem("the invitations are not restored", there.status());
+    std::vector<std::string> returning;
     for (const InvitationInfo& each : manifest_.invitations) {
         if (each.used >= each.uses || each.expires_ms <= there->now_ms) continue;
         const CreateInvitationRequest request{
             each.name,   each.public_key, each.uses - each.used, each.expires_ms - there->now_ms, each.permissions,
             each.claims, each.quota};
         const Status status = mesh_.call({}, request).status;
+        if (status.ok() && std::ranges::count(there->invitations, each.name, &InvitationInfo::name) == 0)
+            returning.push_back(each.name);
         const std::string text = "the invitation '" + each.name + "' is not restored";
         // The mesh has no keys, or another invitation of this name.
         if (status.code == ErrorCode::invalid_config) {
@@ -237,20 +246,9 @@ void RestoreRun::restore_invitations() {
                          "', so a removed site can enrol again; `sedge invite delete` prevents that");
         }
     }
-}
-
-void RestoreRun::restore_link_sessions() {
-    for (const auto& [name, memory] : manifest_.link_sessions) {
-        const Reply reply = mesh_.call({}, NoteLinkRequest{name, 0, memory});
-        const auto* noted = reply.status.ok() ? std::get_if<LinkResponse>(&reply.body) : nullptr;
-        if (noted != nullptr && noted->changed) {
-            report_.note("create the link '" + name + "' again: under this name it gets what its broker has queued");
-        } else if (!memory.subscribed_as.empty() &&
-                   (noted == nullptr || noted->link.memory.subscribed_as != memory.subscribed_as)) {
-            report_.note("the link '" + name + "' gets what its broker has queued only with --remote-client-id " +
-                         memory.subscribed_as);
-        }
-    }
+    if (returning.empty()) return;
+    report_.advise("these invitations return: " + join(returning, ", ") +
+                   ". Delete those that were deleted after the backup, with `sedge invite delete`");
 }
 
 // Adding a user that exists with the same settings succeeds.
@@ -311,17 +309,37 @@ void RestoreRun::finish_topics() {
 
 void RestoreRun::restore_zmq_entries() {
     for (const ZmqDefinition& each : manifest_.zmq_entries) {
-        const Status status = mesh_.call({}, AddZmqEntryRequest{each}).status;
+        const RequestBody request =
+            each.connects ? RequestBody(RestoreZmqEntryRequest{each}) : AddZmqEntryRequest{each};
+        const Status status = mesh_.call({}, request).status;
         const std::string subject = "the ZeroMQ entry '" + each.name + "' ";
-        // The mesh has other nodes, other keys, or a newer entry of this name.
-        if (status.code == ErrorCode::invalid_config || status.code == ErrorCode::not_authorized) {
-            report_.note(subject + "is not restored: " + status.message + ". It was: " + command_of(each));
+        // The mesh has other nodes, other keys or a newer entry of this name, or is too old to pause an entry.
+        if (status.code == ErrorCode::invalid_config || is_not_offered(status)) {
+            report_.advise(subject + "is not restored: " + status.message + ". It was: " + command_of(each));
         } else if (!status.ok()) {
             report_.problem(subject + "is not restored", status);
-        } else if (each.connects) {
-            report_.note(subject + "now connects to " + each.address);
         }
     }
+    if (std::ranges::none_of(manifest_.zmq_entries, &ZmqDefinition::connects)) return;
+    // An interrupted run may have added some, so the mesh says which are paused.
+    const Reply listed = mesh_.call({}, ListZmqEntriesRequest{});
+    if (is_not_offered(listed.status)) return;
+    if (!listed.status.ok()) return report_.problem("the paused ZeroMQ entries cannot be listed", listed.status);
+    for (const ZmqEntryInfo& each : std::get<ZmqEntriesResponse>(listed.body).entries) {
+        if (std::ranges::count(each.sockets, socket_state::kPaused, &ZmqSocketStatus::state) == 0) continue;
+        report_.advise("the ZeroMQ entry '" + each.entry.name + "' is paused, and does not connect to " +
+                       each.entry.address + ". Unless this restore is a trial, run: sedge zmq resume " +
+                       each.entry.name);
+    }
+}
+
+// The backup's own mesh knows better who may come in.
+void keep_own_users(Arguments& arguments, const Manifest& manifest, Report& report) {
+    if (arguments.wants_users || !arguments.includes_users()) return;
+    arguments.skips_users = true;
+    if (manifest.users.empty() && manifest.invitations.empty()) return;
+    report.advise(
+        "the users and invitations stay as they are, since this is the backup's own mesh; --users restores them");
 }
 
 // A refusal that the checks have made up needs no node's address and no hint.
@@ -349,6 +367,7 @@ int restore(const Context& context, const Arguments& given) {
 
     const auto cluster = first_contact(context);
     if (!cluster.ok()) return report_failure(context, "cannot restore", cluster.status());
+    if (cluster->mesh_id == manifest->mesh_id) keep_own_users(arguments, *manifest, report);
     Admin admin(context.connect_options(), patience_ms(context));
     MeshCalls mesh(context);
     RestorePlanner planner(arguments, directory, *manifest, admin, mesh, report);
@@ -377,10 +396,12 @@ int restore(const Context& context, const Arguments& given) {
     if (!report.has_problems() && arguments.includes_users()) run.restore_invitations();
     const bool is_whole = !given.as && given.topics.empty() && given.copies.empty();
     if (!report.has_problems()) run.restore_mqtt(is_whole);
-    if (!report.has_problems() && is_whole) run.restore_link_sessions();
+    // Before retention begins again, so that it spares the records that they have yet to send.
+    if (!report.has_problems() && is_whole && !given.skips_links) run.restore_links();
+    if (!report.has_problems() && is_whole) restore_link_sessions(mesh, *manifest, report);
     if (!report.has_problems() && !given.as && !given.topics.empty()) run.restore_retained_of_topics();
     if (!report.has_problems()) run.finish_topics();
-    // Last, since their programs begin to write and to work at once.
+    // Last, since the programs of those that bind begin to write and to work at once.
     if (!report.has_problems() && is_whole && !given.skips_zmq) run.restore_zmq_entries();
     if (!report.has_problems() && is_whole) run.restore_site_expectations();
     if (report.has_problems()) report.problem("the restore is unfinished; run the same command again to continue it");

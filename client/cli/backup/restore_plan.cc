@@ -148,9 +148,9 @@ Result<RestorePlan> RestorePlanner::plan(const std::vector<std::size_t>& copies,
         if (!has_old_node && !arguments_.as) name_ancestors(topic);
     }
     if (Status status = arguments_.skips_groups ? Status{} : check_groups(*topics); !status.ok()) return status;
-    auto users = plan_users();
-    if (!users.ok()) return users.status();
-    return RestorePlan{std::move(topics).value(), std::move(mqtt_state), std::move(users).value()};
+    RestorePlan planned{std::move(topics).value(), std::move(mqtt_state), {}};
+    if (Status status = plan_users(planned); !status.ok()) return status;
+    return planned;
 }
 
 // --- Topics ---
@@ -350,29 +350,33 @@ Status RestorePlanner::check_groups(const std::vector<TopicPlan>& topics) {
     return {};
 }
 
-Result<std::vector<UserInfo>> RestorePlanner::plan_users() {
-    if (!arguments_.includes_users() || manifest_.users.empty()) return std::vector<UserInfo>();
+Status RestorePlanner::plan_users(RestorePlan& plan) {
+    if (!arguments_.includes_users() || manifest_.users.empty()) return {};
     const std::string advice = "; --no-users leaves out the users";
     const auto existing = mesh_.users_with_passwords();
     if (!existing.ok()) return Status{existing.status().code, existing.status().message + advice};
     std::map<std::string_view, const UserInfo*> by_name, by_key;
     for (const UserInfo& user : *existing) by_name[user.name] = by_key[user.public_key] = &user;
 
-    std::vector<UserInfo> users = manifest_.users;
-    for (UserInfo& user : users) {
+    plan.users = manifest_.users;
+    for (UserInfo& user : plan.users) {
         const auto owner = user.public_key.empty() ? by_key.end() : by_key.find(user.public_key);
         if (owner != by_key.end() && owner->second->name != user.name)
             return conflict("the key of user '" + user.name + "' belongs to '" + owner->second->name + "' now" +
                             advice);
         const auto found = by_name.find(user.name);
-        if (found == by_name.end()) continue;
+        if (found == by_name.end()) {
+            plan.returning_users.push_back(user.name);
+            continue;
+        }
         const UserInfo& there = *found->second;
         if (there.public_key != user.public_key || there.password != user.password || there.quota != user.quota)
             return conflict("user '" + user.name + "' exists with another key, password or quota" + advice);
         std::erase_if(user.permissions,
                       [&](const Permission& each) { return std::ranges::count(there.permissions, each) != 0; });
+        if (!user.permissions.empty()) plan.returning_users.push_back(user.name);
     }
-    return users;
+    return {};
 }
 
 }  // namespace sedge::cli::backup

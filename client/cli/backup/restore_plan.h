@@ -33,6 +33,7 @@ struct RestorePlan {
     std::vector<TopicPlan> topics;
     std::vector<TopicPlan> mqtt_state;  // merged into what the mesh has
     std::vector<UserInfo> users;        // as they are to become; without the permissions that the mesh has already
+    std::vector<std::string> returning_users{};  // those of them that the mesh lacks, or that gain a permission
 };
 
 // The settings of a topic while it is restored: nothing expires or is compacted, every batch fits, and an
@@ -74,7 +75,7 @@ class RestorePlanner {
     Status choose_config(TopicPlan& topic);
     void name_ancestors(TopicPlan& topic);
     Status check_groups(const std::vector<TopicPlan>& topics);
-    Result<std::vector<UserInfo>> plan_users();
+    Status plan_users(RestorePlan& plan);
 
     const Arguments& arguments_;
     const Directory& directory_;

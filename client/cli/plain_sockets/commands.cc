@@ -50,6 +50,7 @@ void add_zmq_commands(CLI::App& app, Context& context) {
         run(command, context, arguments, work);
     };
     add_verb("describe", "Show an entry's settings, and its socket at each node", entry_describe);
+    add_verb("resume", "Let an entry connect that a restore has paused", entry_resume);
     add_verb("remove", "Close an entry's sockets; its topic and its group stay", entry_remove);
 }
 

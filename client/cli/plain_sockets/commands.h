@@ -24,6 +24,7 @@ struct EntryArguments {
 int entry_add(const Context& context, const EntryArguments& arguments);
 int entry_list(const Context& context, const EntryArguments& arguments);
 int entry_describe(const Context& context, const EntryArguments& arguments);
+int entry_resume(const Context& context, const EntryArguments& arguments);
 int entry_remove(const Context& context, const EntryArguments& arguments);
 
 }  // namespace sedge::cli

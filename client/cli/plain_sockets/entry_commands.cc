@@ -131,6 +131,16 @@ int entry_describe(const Context& context, const EntryArguments& arguments) {
         });
 }
 
+int entry_resume(const Context& context, const EntryArguments& arguments) {
+    return with_response<ZmqEntriesResponse>(context, "cannot resume the entry", ResumeZmqEntryRequest{arguments.name},
+                                             [&](backup::MeshCalls& calls, const ZmqEntriesResponse& response) {
+                                                 warn_of_twins(await_sockets(calls, arguments.name), arguments.name);
+                                                 return print_entry_change(
+                                                     context, arguments.name, response.changed,
+                                                     response.changed ? "resumed" : "is not paused");
+                                             });
+}
+
 int entry_remove(const Context& context, const EntryArguments& arguments) {
     return with_response<ZmqEntriesResponse>(
         context, "cannot remove the entry", RemoveZmqEntryRequest{arguments.name},

@@ -222,7 +222,8 @@ bool Authorizer::admit_by_rule(const ConnectionId& from, const Request& request)
             } else if constexpr (OneOf<Body, ForceQuorumRequest, DiagnosticsRequest, CreateLinkRequest,
                                        AlterLinkRequest, DeleteLinkRequest, NoteLinkRequest, AddMqttRuleRequest,
                                        RemoveMqttRuleRequest, AddZmqEntryRequest, RemoveZmqEntryRequest,
-                                       ExpectSitesRequest, ForgetSiteRequest>) {
+                                       ExpectSitesRequest, ForgetSiteRequest, ExportLinksRequest, RestoreLinkRequest,
+                                       RestoreZmqEntryRequest, ResumeZmqEntryRequest>) {
                 // The node that forwards a request for diagnostics has authorized it.
                 if (std::is_same_v<Body, DiagnosticsRequest> && !from.is_client()) return true;
                 return refuse(from, request, needs_admin_for(api_name(request.body)));

@@ -121,6 +121,7 @@ inline constexpr std::array kRows{
     HealthRow{"certificate_unusable", Severity::problem, Witness::node, Names::nothing},
     HealthRow{"zmq_stuck", Severity::problem, Witness::node, Names::any_topic},
     HealthRow{"zmq_not_running", Severity::problem, Witness::node, Names::any_topic},
+    HealthRow{"zmq_not_resumed", Severity::problem, Witness::mesh, Names::any_topic},
     HealthRow{"zmq_no_node", Severity::problem, Witness::mesh, Names::any_topic},
     HealthRow{"zmq_skipping", Severity::notice, Witness::node, Names::any_topic, false, kFeatureLevel5},
     HealthRow{"mqtt_rules_differ", Severity::problem, Witness::mesh, Names::nothing},
@@ -130,6 +131,7 @@ inline constexpr std::array kRows{
     HealthRow{"mqtt_skipping", Severity::notice, Witness::node, Names::nothing, false, kFeatureLevel5},
     HealthRow{"mqtt_moved_during_upgrade", Severity::notice, Witness::node, Names::nothing, false, kFeatureLevel4},
     // Links
+    HealthRow{"link_not_resumed", Severity::problem, Witness::mesh, Names::any_topic},
     HealthRow{"link_stalled", Severity::problem, Witness::mesh, Names::any_topic},
     HealthRow{"link_diverged", Severity::problem, Witness::mesh, Names::any_topic},
     HealthRow{"copy_cloned", Severity::problem, Witness::node, Names::sources},

@@ -91,12 +91,16 @@ auto RequestDispatcher::link_handlers(const Now& now, const ConnectionId& from, 
             if (admit_other(from, id))
                 respond_or_reject(responder_, from, id, to_.produce.origin_history(from.stamp, body));
         },
-        [&](const OneOf<CreateLinkRequest, AlterLinkRequest, DeleteLinkRequest, NoteLinkRequest> auto& body) {
+        [&](const OneOf<CreateLinkRequest, AlterLinkRequest, DeleteLinkRequest, NoteLinkRequest,
+                        RestoreLinkRequest> auto& body) {
             if (admit_admin(from, id)) to_.links.edits().on_request(now, from, id, body);
         },
         [&](const OneOf<CreateInvitationRequest, DeleteInvitationRequest, ListInvitationsRequest, EnrolRequest> auto&
                 body) {
             if (admit_admin(from, id)) to_.invitations.on_request(now, from, id, body);
+        },
+        [&](const ExportLinksRequest& /*body*/) {
+            if (admit_other(from, id)) to_.links.survey().on_export(now, from, id);
         },
         [&](const ListLinksRequest& body) {
             if (admit_other(from, id)) to_.links.survey().on_list(now, from, id, body);
@@ -133,7 +137,8 @@ auto RequestDispatcher::gateway_handlers(const Now& now, const ConnectionId& fro
         [&](const ListMqttRulesRequest& body) {
             if (admit_other(from, id)) to_.mqtt_rules.on_request(now, from, id, body);
         },
-        [&](const OneOf<AddZmqEntryRequest, RemoveZmqEntryRequest, ListZmqEntriesRequest> auto& body) {
+        [&](const OneOf<AddZmqEntryRequest, RestoreZmqEntryRequest, ResumeZmqEntryRequest, RemoveZmqEntryRequest,
+                        ListZmqEntriesRequest> auto& body) {
             if (admit_admin(from, id)) to_.plain_sockets.on_request(now, from, id, body);
         },
     };

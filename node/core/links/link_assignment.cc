@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "node/core/base/errors.h"
 #include "node/core/base/mesh_limits.h"
 #include "node/core/links/link_placement.h"
 #include "schema/util/next_multiple.h"
@@ -57,11 +56,7 @@ std::vector<AssignedLink> LinkAssignment::unseal_links(Now now) {
                              directory_.value().dropped_filters_of(each.definition)});
             continue;
         }
-        const LinkStall stall{"secret_unreadable",
-                              "the link's secret key is sealed under a mesh secret that " + node_name(options_) +
-                                  " does not have; start the node with that one as --previous-mesh-secret, or run "
-                                  "`sedge link create` for this link again",
-                              now.wall_ms};
+        const LinkStall stall{"secret_unreadable", unreadable_secret_text(each), now.wall_ms};
         unreadable_.emplace(each.definition.id, stall);
         links.emplace_back(AssignedLink{each.definition}).definition.paused = true;
         statuses_.update(now, {.id = each.definition.id, .state = LinkState::stalled, .stall = stall}, false);

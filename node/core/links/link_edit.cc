@@ -43,11 +43,11 @@ bool is_invited(const StoredLink& link) {
     return remote_kind_of(link.definition) == RemoteKind::sedge && !link.definition.remote.user.empty();
 }
 
-// Sites from one image would otherwise all be the user who enrols first.
+// Sites from one image or backup would otherwise all be the user who enrols first.
 bool is_clone_with_own_user(const StoredLink& link, const StoredLink& old) {
     const std::string& first_mesh = old.definition.memory.mesh_id;
-    return link.definition.remote.user != old.definition.remote.user && !first_mesh.empty() &&
-           first_mesh != link.definition.memory.mesh_id;
+    return link.definition.remote.user != old.definition.remote.user &&
+           (old.awaits_resume || (!first_mesh.empty() && first_mesh != link.definition.memory.mesh_id));
 }
 
 std::string kept_user_text(const StoredLink& old, const StoredLink& link) {
@@ -98,6 +98,22 @@ Status links_are_full() {
                 " KB together, with their certificates; use patterns with '*', or delete a link"};
 }
 
+Status too_many_links() {
+    return {ErrorCode::invalid_config,
+            "a mesh has at most " + std::to_string(limits::kMaxLinks) + " links; delete one first"};
+}
+
+Result<LinkResponse> restore_link(const LinkEdit& edit, const LinkKeyring& keyring, LinkRegister& value) {
+    const auto response = [&keyring](const StoredLink& link, bool is_new) {
+        return LinkResponse{link.definition, is_new, keyring.can_run(link) ? "" : unreadable_secret_text(link)};
+    };
+    if (const StoredLink* old = value.find(edit.name)) return response(*old, false);
+    if (value.links.size() >= limits::kMaxLinks) return too_many_links();
+    if (Status status = check_shared_cursors(edit.link.definition, value); !status.ok()) return status;
+    if (!store_link(edit.link, value)) return links_are_full();
+    return response(edit.link, true);
+}
+
 Result<LinkResponse> note_link(const LinkEdit& edit, LinkRegister& value) {
     const StoredLink* old = value.find(edit.name);
     if (edit.noted_id == 0) {
@@ -131,7 +147,9 @@ Result<LinkResponse> put_link(const LinkEdit& edit, const LinkKeyring& keyring, 
     if (old != nullptr) {
         link.definition.created_ms = old->definition.created_ms;
         memory = old->definition.memory;
-        if (edit.kind == LinkEdit::Kind::replace && is_invited(*old) && !is_invited(link) && keyring.can_run(*old)) {
+        // To create a link that a restore has paused is to ask for it to run.
+        const bool replaces = edit.kind == LinkEdit::Kind::replace || old->awaits_resume;
+        if (replaces && is_invited(*old) && !is_invited(link) && keyring.can_run(*old)) {
             return Status{ErrorCode::invalid_config,
                           "link '" + edit.name +
                               "' has made its own key for an invitation, which only the hub's admin could replace; "
@@ -139,20 +157,19 @@ Result<LinkResponse> put_link(const LinkEdit& edit, const LinkKeyring& keyring, 
         }
         if (!is_clone_with_own_user(edit.link, *old)) keyring.keep_enrolment(*old, link);
         // A script that creates its links at each run must not resume one that an operator has paused.
-        if (edit.kind == LinkEdit::Kind::create) link.definition.paused = old->definition.paused;
+        if (!replaces) link.definition.paused = old->definition.paused;
         LinkDefinition repeated = link.definition;
         repeated.id = old->definition.id;
         const bool can_run = keyring.can_run(*old);
         if (!can_run && !repeated.remote.user.empty()) repeated.public_key = old->definition.public_key;
         const bool is_same =
             repeated == old->definition && (!can_run || keyring.credentials_of(link) == keyring.credentials_of(*old));
-        if (is_same && can_run) return LinkResponse{old->definition, false};
-        if (!is_same && edit.kind == LinkEdit::Kind::create) {
+        if (is_same && can_run && !old->awaits_resume) return LinkResponse{old->definition, false};
+        if (!is_same && !replaces) {
             return Status{ErrorCode::link_exists, "link '" + edit.name + "' exists already, with another definition"};
         }
     } else if (value.links.size() >= limits::kMaxLinks) {
-        return Status{ErrorCode::invalid_config,
-                      "a mesh has at most " + std::to_string(limits::kMaxLinks) + " links; delete one first"};
+        return too_many_links();
     }
     if (Status status = check_shared_cursors(link.definition, value); !status.ok()) return status;
     set_starts(edit, old != nullptr ? old->definition : LinkDefinition{}, link.definition);
@@ -181,6 +198,7 @@ Result<LinkResponse> put_link(const LinkEdit& edit, const LinkKeyring& keyring, 
 Result<LinkResponse> apply_link_edit(const LinkEdit& edit, const LinkKeyring& keyring, LinkRegister& value) {
     if (edit.kind == LinkEdit::Kind::create || edit.kind == LinkEdit::Kind::replace)
         return put_link(edit, keyring, value);
+    if (edit.kind == LinkEdit::Kind::restore) return restore_link(edit, keyring, value);
     if (edit.kind == LinkEdit::Kind::note) return note_link(edit, value);
     const StoredLink* old = value.find(edit.name);
     if (old == nullptr) return unknown_link(edit.name);
@@ -192,6 +210,7 @@ Result<LinkResponse> apply_link_edit(const LinkEdit& edit, const LinkKeyring& ke
     }
     LinkDefinition& altered = link.definition;
     altered.paused = edit.paused.value_or(altered.paused);
+    link.awaits_resume = link.awaits_resume && altered.paused;
     altered.rate = edit.rate.value_or(altered.rate);
     altered.priority = edit.priority.value_or(altered.priority);
     if (Status status = check_link(altered); !status.ok()) return status;

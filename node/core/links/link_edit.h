@@ -10,11 +10,11 @@
 namespace sedge::node {
 
 struct LinkEdit {
-    enum class Kind : std::uint8_t { create, replace, alter, erase, note };
+    enum class Kind : std::uint8_t { create, replace, alter, erase, note, restore };
 
     Kind kind = Kind::create;
     std::string name{};
-    StoredLink link{};  // of create and replace
+    StoredLink link{};  // of create, replace and restore
     // Of alter:
     std::optional<bool> paused{};
     std::optional<std::uint64_t> rate{};

@@ -10,6 +10,12 @@ namespace {
 
 Status unusable_secret(const char* message) { return {ErrorCode::invalid_config, message}; }
 
+bool is_unsealed_copy(const SealedSecret& copy) { return !copy.mesh_key && !copy.bytes.empty(); }
+
+bool has_no_secret_copy(const StoredLink& link) {
+    return std::ranges::all_of(link.secrets, [](const SealedSecret& each) { return each.bytes.empty(); });
+}
+
 }  // namespace
 
 Result<CurveKey> LinkKeyring::secret_of(const CreateLinkRequest& request) const {
@@ -67,10 +73,27 @@ LinkCredentials LinkKeyring::credentials_of(const StoredLink& link) const {
 }
 
 bool LinkKeyring::exposes_secret(const StoredLink& link) const {
-    if (std::ranges::all_of(link.secrets, [](const SealedSecret& each) { return each.mesh_key.has_value(); }))
-        return false;
+    if (std::ranges::none_of(link.secrets, is_unsealed_copy)) return false;
     const LinkCredentials credentials = credentials_of(link);
     return !link.definition.public_key.empty() || credentials != LinkCredentials{.ca = credentials.ca};
+}
+
+SealedLink LinkKeyring::export_link(StoredLink link) const {
+    const bool needs_secret = !link.secrets.empty();
+    // An unsealed key that locks nothing but a CA's certificate is no secret.
+    if (!can_run(link) || exposes_secret(link)) std::erase_if(link.secrets, is_unsealed_copy);
+    link.definition.memory.deleted.clear();
+    link.definition.memory.resumes = 0;
+    if (has_no_secret_copy(link)) return {std::move(link.definition), {}, needs_secret};
+    return {link.definition, encode_link_secrets(link)};
+}
+
+Result<StoredLink> LinkKeyring::import_link(const SealedLink& sealed) {
+    StoredLink link{sealed.link};
+    if (!decode_link_secrets(sealed.secrets, link)) return unusable_secret("the link's sealed secrets are malformed");
+    const bool needs_secret = sealed.lacks_secret || !link.definition.public_key.empty() || !link.credentials.empty();
+    if (needs_secret && link.secrets.empty()) link.secrets.emplace_back();
+    return link;
 }
 
 void LinkKeyring::keep_enrolment(const StoredLink& old, StoredLink& link) const {
@@ -125,6 +148,19 @@ bool LinkKeyring::reseal(StoredLink& link) const {
         copies.push_back({current, std::move(*sealed)});
     }
     return std::exchange(link.secrets, copies) != copies;
+}
+
+std::string unreadable_secret_text(const StoredLink& link) {
+    const LinkDefinition& definition = link.definition;
+    std::string text = has_no_secret_copy(link)
+                           ? "the backup did not have the link's key, password or certificates; run "
+                           : "the link's secret key is sealed under a mesh secret that the node does not have; start "
+                             "the nodes with that one as --previous-mesh-secret, or run ";
+    text += "`sedge link create " + definition.name + "` again with its options";
+    if (remote_kind_of(definition) == RemoteKind::sedge && !definition.remote.user.empty())
+        text += ". Before it can enrol again, the hub must run `sedge user remove " + definition.remote.user +
+                "` and give a new invitation";
+    return text;
 }
 
 }  // namespace sedge::node

@@ -9,6 +9,7 @@
 
 #include <memory>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -32,6 +33,10 @@ class LinkKeyring {
     bool can_run(const StoredLink& link) const { return link.secrets.empty() || unseal(link); }
     // True if the link has a key or a password, and the mesh stores it as it is.
     bool exposes_secret(const StoredLink& link) const;
+    // The link for a backup, without any copy of a key or a password that no mesh secret seals.
+    SealedLink export_link(StoredLink link) const;
+    // The reverse. The link is stored even if this node cannot open its secrets, since a later start may.
+    static Result<StoredLink> import_link(const SealedLink& sealed);
     // If `link` has an invitation, it takes over the identity of `old`, which the hub may have enrolled.
     void keep_enrolment(const StoredLink& old, StoredLink& link) const;
     // Brings the copies of all links up to date with this node's mesh secrets. False if that changes nothing.
@@ -47,5 +52,8 @@ class LinkKeyring {
     const SecurityOptions& security_;
     std::unique_ptr<const SecretSealer> sealer_;
 };
+
+// Why a node cannot run the link, and what would help.
+std::string unreadable_secret_text(const StoredLink& link);
 
 }  // namespace sedge::node

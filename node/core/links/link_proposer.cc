@@ -14,6 +14,7 @@ const char* link_change_text(const LinkEdit& edit) {
     switch (edit.kind) {
         case LinkEdit::Kind::create: return "created";
         case LinkEdit::Kind::replace: return "replaced";
+        case LinkEdit::Kind::restore: return "restored";
         case LinkEdit::Kind::erase: return "deleted";
         case LinkEdit::Kind::note:
         case LinkEdit::Kind::alter: break;
@@ -43,7 +44,7 @@ void LinkProposer::propose(Now now, const ConnectionId& from, std::uint64_t corr
                                  {ErrorCode::busy, "too many changes of links wait for the voters; try again"});
     }
     edit.link.definition.id = draw_id() & kLinkIdMask;
-    edit.link.definition.created_ms = now.wall_ms;
+    if (edit.kind != LinkEdit::Kind::restore) edit.link.definition.created_ms = now.wall_ms;
     const std::uint64_t deadline_ms = now.monotonic_ms + cluster_.request_timeout_ms();
     const auto proposal = std::make_shared<Proposal>(
         Proposal{from, correlation_id, deadline_ms, draw_id(), std::move(edit), std::move(warning)});

@@ -27,16 +27,22 @@ static_assert(LinkRegister::kMaxBytes + kFreeMemoryBytes + limits::kMaxLinks * k
 
 std::string_view stored_name(const StoredLink& link) { return link.definition.name; }
 
-void write_stored_link(MsgpackWriter& writer, const StoredLink& link) {
-    writer.array(kStoredLinkElements + (link.credentials.empty() ? 0 : 1));
-    codec::write_value(writer, link.definition);
-    writer.array(static_cast<std::uint32_t>(link.secrets.size()));
-    for (const SealedSecret& secret : link.secrets) {
+void write_sealed_secrets(MsgpackWriter& writer, const std::vector<SealedSecret>& secrets) {
+    writer.array(static_cast<std::uint32_t>(secrets.size()));
+    for (const SealedSecret& secret : secrets) {
         writer.array(kSealedSecretElements);
         secret.mesh_key ? writer.bin(std::as_bytes(std::span(*secret.mesh_key))) : writer.nil();
         writer.bin(secret.bytes);
     }
-    if (!link.credentials.empty()) writer.bin(link.credentials);
+}
+
+void write_stored_link(MsgpackWriter& writer, const StoredLink& link) {
+    const std::uint32_t further = link.awaits_resume ? 2 : link.credentials.empty() ? 0 : 1;
+    writer.array(kStoredLinkElements + further);
+    codec::write_value(writer, link.definition);
+    write_sealed_secrets(writer, link.secrets);
+    if (further != 0) writer.bin(link.credentials);
+    if (further == 2) writer.boolean(true);
 }
 
 bool read_sealed_secret(MsgpackReader& reader, SealedSecret& out) {
@@ -60,10 +66,13 @@ bool read_link_list(MsgpackReader& reader, std::size_t most, std::vector<Element
     return std::ranges::all_of(out, [&](Element& each) { return read(reader, each); });
 }
 
-bool read_credentials(MsgpackReader& reader, std::uint32_t elements, Buffer& out) {
+bool read_further_elements(MsgpackReader& reader, std::uint32_t elements, StoredLink& out) {
     const auto bytes = reader.bin();
-    if (bytes) out.assign(bytes->begin(), bytes->end());
-    return reader.skip(elements - (bytes ? 1 : 0));
+    if (!bytes) return reader.skip(elements);
+    out.credentials.assign(bytes->begin(), bytes->end());
+    const std::optional<bool> awaits_resume = elements > 1 ? reader.boolean() : std::nullopt;
+    out.awaits_resume = awaits_resume.value_or(false);
+    return reader.skip(elements - (awaits_resume ? 2 : 1));
 }
 
 bool read_stored_link(MsgpackReader& reader, StoredLink& out) {
@@ -71,7 +80,7 @@ bool read_stored_link(MsgpackReader& reader, StoredLink& out) {
     return reader.read_array(size) && size >= kStoredLinkElements && codec::read_value(reader, out.definition) &&
            check_link(out.definition).ok() &&
            read_link_list(reader, StoredLink::kMaxSecrets, out.secrets, read_sealed_secret) &&
-           (size == kStoredLinkElements || read_credentials(reader, size - kStoredLinkElements, out.credentials));
+           (size == kStoredLinkElements || read_further_elements(reader, size - kStoredLinkElements, out));
 }
 
 bool read_dropped_filter(MsgpackReader& reader, DroppedFilter& out) {
@@ -147,6 +156,21 @@ void LinkRegister::count_change(std::uint64_t change_id) {
     ++revision;
     if (changes.size() == kMaxChanges) changes.erase(changes.begin());
     changes.push_back(change_id);
+}
+
+Buffer encode_link_secrets(const StoredLink& link) {
+    Buffer bytes;
+    if (link.secrets.empty()) return bytes;
+    MsgpackWriter writer(bytes);
+    write_sealed_secrets(writer, link.secrets);
+    writer.bin(link.credentials);
+    return bytes;
+}
+
+bool decode_link_secrets(ByteView bytes, StoredLink& link) {
+    MsgpackReader reader(bytes);
+    return bytes.empty() || (read_link_list(reader, StoredLink::kMaxSecrets, link.secrets, read_sealed_secret) &&
+                             codec::read_value(reader, link.credentials) && reader.at_end());
 }
 
 Buffer encode_link_register(const LinkRegister& value) {

@@ -24,7 +24,7 @@ struct SealedSecret {
     static constexpr std::size_t kMaxBytes = 96;
 
     std::optional<CurveKey> mesh_key{};  // names the mesh secret that seals `bytes`; absent: they are the key itself
-    Buffer bytes{};
+    Buffer bytes{};                      // empty: the link comes from a backup that lacks its secret
     bool operator==(const SealedSecret&) const = default;
 };
 
@@ -34,6 +34,7 @@ struct StoredLink {
     LinkDefinition definition;
     std::vector<SealedSecret> secrets{};  // oldest mesh secret first; empty without an identity or credentials
     Buffer credentials{};                 // see SecretSealer::lock(); empty if there are none. Feature level 3
+    bool awaits_resume = false;           // a restore has paused it. Feature level 5
     bool operator==(const StoredLink&) const = default;
 };
 
@@ -75,6 +76,10 @@ struct LinkRegister {
 
     bool operator==(const LinkRegister&) const = default;
 };
+
+// `secrets` and `credentials`, for a backup. No bytes stand for a link without them.
+Buffer encode_link_secrets(const StoredLink& link);
+bool decode_link_secrets(ByteView bytes, StoredLink& link);
 
 Buffer encode_link_register(const LinkRegister& value);
 // No bytes at all give the default value, and malformed ones nullopt. Elements that a later version appends are

@@ -21,6 +21,14 @@ void add_link_problems(Now now, const LinkDirectory& directory, const LinkStatus
         const LinkDefinition& link = each.definition;
         const LinkStatus status = statuses.of(link, false);
         const std::string see = " (see: sedge link describe " + link.name + ")";
+        if (each.awaits_resume) {
+            all.push_back(
+                {HealthKind("link_not_resumed"), link.name,
+                 "a restore has paused the link, so it copies nothing; " +
+                     (keyring.can_run(each)
+                          ? "once this mesh has replaced the backup's, run `sedge link resume " + link.name + "`"
+                          : unreadable_secret_text(each))});
+        }
         if (status.stall && statuses.is_stalled_for_long(now, link)) {
             all.push_back({HealthKind("link_stalled"), link.name,
                            status.stall->reason + ": " + status.stall->message +

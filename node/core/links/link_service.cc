@@ -36,6 +36,16 @@ bool is_valid_note(const DeletedSource& source) {
     return is_named_well && source.logs.size() <= limits::kMaxPartitionsPerTopic;
 }
 
+Status check_link_memory(const LinkMemory& memory) {
+    if (std::max(memory.session_mesh.size(), memory.far_id.size()) > limits::kMaxMeshIdBytes ||
+        memory.subscribed_as.size() > limits::kMaxRemoteTextBytes ||
+        !is_utf8(as_bytes(memory.session_mesh + " " + memory.subscribed_as + " " + memory.far_id)) ||
+        !std::ranges::all_of(memory.deleted, is_valid_note) || has_too_many(memory.push_starts) ||
+        has_too_many(memory.pull_starts))
+        return {ErrorCode::invalid_config, "a link's memory exceeds its limits"};
+    return {};
+}
+
 std::string link_endpoint_of(std::string_view remote) {
     constexpr std::string_view kLocalhost = "localhost:";
     if (!remote.starts_with(kLocalhost)) return "tcp://" + std::string(remote);
@@ -105,18 +115,29 @@ void LinkService::on_request(Now now, const ConnectionId& from, std::uint64_t co
                              const NoteLinkRequest& request) {
     const LinkMemory& memory = request.memory;
     Status status = cluster_.check_level(kFeatureLevel4, "remember a link's session or start");
-    if (std::max(memory.session_mesh.size(), memory.far_id.size()) > limits::kMaxMeshIdBytes ||
-        memory.subscribed_as.size() > limits::kMaxRemoteTextBytes ||
-        !is_utf8(as_bytes(memory.session_mesh + " " + memory.subscribed_as + " " + memory.far_id)) ||
-        !std::ranges::all_of(memory.deleted, is_valid_note) || has_too_many(memory.push_starts) ||
-        has_too_many(memory.pull_starts))
-        status = {ErrorCode::invalid_config, "a link's memory exceeds its limits"};
+    if (status.ok()) status = check_link_memory(memory);
     if (!status.ok()) return responder_.reject(from, correlation_id, std::move(status));
     LinkEdit edit{
         .kind = LinkEdit::Kind::note, .name = std::string(request.link), .noted_id = request.id, .noted = memory};
     edit.noted.mesh_id = options_.mesh_id;
     for (DeletedSource& each : edit.noted.deleted) each.noted_ms = now.wall_ms;
     propose(now, from, correlation_id, std::move(edit));
+}
+
+void LinkService::on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id,
+                             const RestoreLinkRequest& request) {
+    const LinkDefinition& given = request.sealed.link;
+    Status status = check_link(given);
+    if (status.ok()) status = check_link_memory(given.memory);
+    if (status.ok()) status = check_remotes(given);
+    if (status.ok()) status = cluster_.check_level(kNewestFeatureLevel, "restore a link");
+    if (status.ok()) status = check_capacity(now);
+    Result<StoredLink> link = status.ok() ? LinkKeyring::import_link(request.sealed) : status;
+    if (!link.ok()) return responder_.reject(from, correlation_id, link.status());
+    link->awaits_resume = link->definition.paused = true;
+    link->definition.memory.mesh_id = options_.mesh_id;
+    link->definition.memory.deleted.clear();
+    propose(now, from, correlation_id, {LinkEdit::Kind::restore, given.name, std::move(link).value()});
 }
 
 void LinkService::on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id,
@@ -133,6 +154,7 @@ void LinkService::on_request(Now now, const ConnectionId& from, std::uint64_t co
 void LinkService::propose(Now now, const ConnectionId& from, std::uint64_t correlation_id, LinkEdit edit) {
     Status status = check_link_name(edit.name).ok() ? check_mesh(now) : unknown_link(edit.name);
     if (!status.ok()) return responder_.reject(from, correlation_id, std::move(status));
+    if (edit.kind == LinkEdit::Kind::restore) return proposer_.propose(now, from, correlation_id, std::move(edit), {});
     std::string warning = unsealed_secret_text(edit.link, keyring_);
     if (edit.link.definition.from_end && !edit.link.definition.pull.empty() && !now.wall_is_trusted) {
         warning.append(warning.empty() ? "" : "; ")

@@ -20,6 +20,7 @@ class LinkService {
     void on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id, const AlterLinkRequest& request);
     void on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id, const DeleteLinkRequest& request);
     void on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id, const NoteLinkRequest& request);
+    void on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id, const RestoreLinkRequest& request);
 
   private:
     // Reads where the pushed partitions end, and then proposes.

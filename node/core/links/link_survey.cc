@@ -9,13 +9,14 @@
 namespace sedge::node {
 
 LinkSurvey::LinkSurvey(const BrokerOptions& options, const Lifecycle& lifecycle, Responder& responder,
-                       const Cluster& cluster, Forwarder& forwarder, const LinkDirectory& directory,
-                       LinkStatuses& statuses, const LinkAssignment& assignment)
+                       const Cluster& cluster, Forwarder& forwarder, const LinkKeyring& keyring,
+                       const LinkDirectory& directory, LinkStatuses& statuses, const LinkAssignment& assignment)
     : options_(options),
       lifecycle_(lifecycle),
       responder_(responder),
       cluster_(cluster),
       forwarder_(forwarder),
+      keyring_(keyring),
       directory_(directory),
       statuses_(statuses),
       assignment_(assignment) {}
@@ -24,11 +25,8 @@ void LinkSurvey::on_list(Now now, const ConnectionId& from, std::uint64_t correl
                          const ListLinksRequest& request) {
     const bool is_known =
         request.link.empty() ? !directory_.all().empty() : directory_.value().find(request.link) != nullptr;
-    if (!is_known && !lifecycle_.knows_all_topics() && cluster_.has_just_started(now)) {
-        return responder_.reject(
-            from, correlation_id,
-            {ErrorCode::not_leader, node_name(options_) + " may not know all links yet; try again"});
-    }
+    if (Status status = is_known ? Status{} : check_informed(now); !status.ok())
+        return responder_.reject(from, correlation_id, std::move(status));
     if (!is_known || !from.is_client() || !must_ask()) return respond(from, correlation_id, request.link);
     if (queries_.size() - own_queries_ >= kMaxQueries) {
         return responder_.reject(
@@ -36,6 +34,19 @@ void LinkSurvey::on_list(Now now, const ConnectionId& from, std::uint64_t correl
             {ErrorCode::busy, "too many requests wait for the node that runs the links; try again"});
     }
     ask(now, {std::string(request.link), from, correlation_id});
+}
+
+void LinkSurvey::on_export(Now now, const ConnectionId& from, std::uint64_t correlation_id) {
+    if (Status status = check_informed(now); !status.ok())
+        return responder_.reject(from, correlation_id, std::move(status));
+    ExportLinksResponse response;
+    for (const StoredLink& each : directory_.all()) response.links.push_back(keyring_.export_link(each));
+    responder_.respond(from, correlation_id, std::move(response));
+}
+
+Status LinkSurvey::check_informed(Now now) const {
+    if (lifecycle_.knows_all_topics() || !cluster_.has_just_started(now)) return {};
+    return {ErrorCode::not_leader, node_name(options_) + " may not know all links yet; try again"};
 }
 
 void LinkSurvey::respond(const ConnectionId& to, std::uint64_t correlation_id, std::string_view name) {

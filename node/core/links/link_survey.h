@@ -1,4 +1,4 @@
-// Serves list_links, and keeps the statuses fresh on the nodes that do not run the links.
+// Serves list_links and export_links, and keeps the statuses fresh on the nodes that do not run the links.
 //
 // Such a node asks the runner for each client, and at a fixed interval for its own health, metrics and retention. It
 // responds with its own definitions, so a client sees its change at once even if the runner has yet to learn of it.
@@ -23,10 +23,11 @@ class LinkSurvey final : private QueryListener {
     static constexpr std::size_t kMaxQueries = 128;
 
     LinkSurvey(const BrokerOptions& options, const Lifecycle& lifecycle, Responder& responder, const Cluster& cluster,
-               Forwarder& forwarder, const LinkDirectory& directory, LinkStatuses& statuses,
+               Forwarder& forwarder, const LinkKeyring& keyring, const LinkDirectory& directory, LinkStatuses& statuses,
                const LinkAssignment& assignment);
 
     void on_list(Now now, const ConnectionId& from, std::uint64_t correlation_id, const ListLinksRequest& request);
+    void on_export(Now now, const ConnectionId& from, std::uint64_t correlation_id);
     void on_tick(Now now);
     std::uint64_t next_tick_ms() const;
 
@@ -41,6 +42,7 @@ class LinkSurvey final : private QueryListener {
     };
 
     bool must_ask() const { return !directory_.all().empty() && !assignment_.is_runner() && lifecycle_.may_gossip(); }
+    Status check_informed(Now now) const;
     void ask(Now now, Query query);
     void on_query_response(std::uint64_t query, NodeId node, ByteView response) override;
     void conclude(Now now, Query query);
@@ -51,6 +53,7 @@ class LinkSurvey final : private QueryListener {
     Responder& responder_;
     const Cluster& cluster_;
     Forwarder& forwarder_;
+    const LinkKeyring& keyring_;
     const LinkDirectory& directory_;
     LinkStatuses& statuses_;
     const LinkAssignment& assignment_;

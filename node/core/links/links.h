@@ -30,7 +30,7 @@ class Links final : public Part, public ProblemSource {
           statuses_(directory_, sent),
           assignment_(context.options, context.lifecycle, cluster, keyring_, directory_, statuses_, losses,
                       context.remarks),
-          survey_(context.options, context.lifecycle, responder, cluster, forwarder, directory_, statuses_,
+          survey_(context.options, context.lifecycle, responder, cluster, forwarder, keyring_, directory_, statuses_,
                   assignment_),
           deletions_(context.catalogue, cluster, responder, requests, directory_) {}
 

@@ -80,6 +80,12 @@ std::vector<std::string> ZmqEntries::groups_reading(std::string_view topic) cons
 
 void ZmqEntries::add_problems(Now now, std::vector<HealthProblem>& all) const {
     for (const StoredEntry& each : value_.entries) {
+        if (each.is_paused) {
+            all.push_back({HealthKind("zmq_not_resumed"), each.definition.name,
+                           "a restore has paused the entry, so it does not connect to " + each.definition.address +
+                               "; once this mesh has replaced the backup's, run `sedge zmq resume " +
+                               each.definition.name + "`"});
+        }
         const std::vector<std::string>& nodes = each.definition.nodes;
         const auto is_living = [this](const std::string& node) { return placement_.is_living(node); };
         if (nodes.empty() || cluster_.has_just_started(now) || std::ranges::any_of(nodes, is_living)) continue;
@@ -113,20 +119,39 @@ Status ZmqEntries::check_nodes(const ZmqDefinition& entry) const {
 
 void ZmqEntries::on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id,
                             const AddZmqEntryRequest& request) {
-    Status status = cluster_.check_level(kFeatureLevel4, "store ZeroMQ entries");
+    add(now, from, correlation_id, request, false);
+}
+
+void ZmqEntries::on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id,
+                            const RestoreZmqEntryRequest& request) {
+    add(now, from, correlation_id, {request.entry}, true);
+}
+
+void ZmqEntries::on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id,
+                            const ResumeZmqEntryRequest& request) {
+    propose(now, from, correlation_id, remark_on_entry("zmq_entry_resumed", request.name, from),
+            [name = std::string(request.name)](ZmqRegister& value) { return value.resume(name); });
+}
+
+void ZmqEntries::add(Now now, const ConnectionId& from, std::uint64_t correlation_id, const AddZmqEntryRequest& request,
+                     bool is_restore) {
+    // An older node would run a paused entry.
+    Status status = is_restore ? cluster_.check_level(kNewestFeatureLevel, "restore a paused ZeroMQ entry")
+                               : cluster_.check_level(kFeatureLevel4, "store ZeroMQ entries");
     if (status.ok()) status = check_nodes(request.entry);
     // On a full disk, the rest of the segment is kept for votes that matter more.
     if (status.ok()) status = writes_.ensure_capacity(now, kEmptyEntryBytes, RoomFor::records);
     if (!status.ok()) return responder_.reject(from, correlation_id, std::move(status));
     propose(now, from, correlation_id, remark_on_entry("zmq_entry_added", request.entry.name, from),
-            [this, request](ZmqRegister& value) {
+            [this, request, is_restore](ZmqRegister& value) -> Status {
                 std::vector<ZmqDefinition> others;
                 for (const StoredEntry& each : value.entries) {
                     if (each.definition.name != request.entry.name) others.push_back(each.definition);
                 }
                 auto entry = check_(request.entry, others);
-                return entry.ok() ? value.add(std::move(entry).value(), request.replace, options_.node_name)
-                                  : entry.status();
+                if (!entry.ok()) return entry.status();
+                return is_restore ? value.restore(std::move(entry).value(), options_.node_name)
+                                  : value.add(std::move(entry).value(), request.replace, options_.node_name);
             });
 }
 

@@ -31,10 +31,14 @@ class ZmqEntries final : public Part, public ProblemSource, public ZmqBoard {
     // The groups of the stored outputs that begin at this topic's start.
     std::vector<std::string> groups_reading(std::string_view topic) const;
 
-    // zmq_no_node
+    // zmq_no_node, zmq_not_resumed
     void add_problems(Now now, std::vector<HealthProblem>& all) const override;
 
     void on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id, const AddZmqEntryRequest& request);
+    void on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id,
+                    const RestoreZmqEntryRequest& request);
+    void on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id,
+                    const ResumeZmqEntryRequest& request);
     void on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id,
                     const RemoveZmqEntryRequest& request);
     void on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id,
@@ -55,6 +59,8 @@ class ZmqEntries final : public Part, public ProblemSource, public ZmqBoard {
 
     void apply(Now now, ByteView value);
     Status check_nodes(const ZmqDefinition& entry) const;
+    void add(Now now, const ConnectionId& from, std::uint64_t correlation_id, const AddZmqEntryRequest& request,
+             bool is_restore);
     void propose(Now now, const ConnectionId& from, std::uint64_t correlation_id, Remark remark, Edit edit);
 
     const BrokerOptions& options_;

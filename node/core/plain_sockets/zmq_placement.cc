@@ -63,7 +63,7 @@ void ZmqPlacement::review(Now now) {
             if (may_bind && !must_wait && entry.may_run_at(self_)) assigned.push_back({entry.definition, entry.term});
             continue;
         }
-        if (!is_confirmed_) continue;
+        if (!is_confirmed_ || entry.is_paused) continue;
         next_review_ms_ = now.monotonic_ms + (cluster_.is_alone() ? kLeaseRenewalMs : kPlacementReviewMs);
         if (entry.runner != self_) {
             review_foreign(now, entry);
@@ -184,7 +184,7 @@ void ZmqPlacement::propose(Now now) {
 // Startup fencing comes first, since a copy of this node has its name too.
 void ZmqPlacement::ask_voters(Now now) {
     const auto needs_voters = [this](const StoredEntry& each) {
-        return !is_confirmed_ || (each.runner == self_ && each.needs_lease());
+        return !is_confirmed_ || (each.runner == self_ && each.needs_lease() && !each.is_paused);
     };
     if (now.monotonic_ms < next_renewal_ms_ || !lifecycle_.may_replicate() ||
         std::ranges::none_of(stored_.entries, needs_voters))

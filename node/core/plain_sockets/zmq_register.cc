@@ -4,14 +4,15 @@
 #include <utility>
 
 #include "schema/codec/zmq_messages.h"
+#include "schema/util/printable.h"
 
 namespace sedge::codec {
 
 template <>
 constexpr auto kFields<node::StoredEntry> =
-    Table{required("entry", &node::StoredEntry::definition), required("term", &node::StoredEntry::term),
-          optional("runner", &node::StoredEntry::runner), optional("home", &node::StoredEntry::home),
-          optional("must_wait", &node::StoredEntry::must_wait)};
+    Table{required("entry", &node::StoredEntry::definition),    required("term", &node::StoredEntry::term),
+          optional("runner", &node::StoredEntry::runner),       optional("home", &node::StoredEntry::home),
+          optional("must_wait", &node::StoredEntry::must_wait), optional("paused", &node::StoredEntry::is_paused)};
 
 template <>
 constexpr auto kFields<node::ZmqRegister> =
@@ -24,6 +25,8 @@ namespace {
 
 // Half of what a register holds. The rest is for runners with longer names.
 constexpr std::size_t kMaxZmqRegisterBytes = 32U << 10;
+
+std::string_view name_of_stored_entry(const StoredEntry& entry) { return entry.definition.name; }
 
 std::optional<ZmqRegister> read_zmq_register(ByteView bytes) {
     ZmqRegister value;
@@ -52,7 +55,7 @@ Status ZmqRegister::add(ZmqDefinition definition, bool may_replace, const std::s
     if (place == entries.end() || place->definition.name != definition.name) {
         place = entries.emplace(place);
     } else if (place->definition == definition) {
-        return {};
+        return resume(definition.name);
     } else if (!may_replace) {
         return {ErrorCode::invalid_config,
                 "the entry '" + definition.name + "' exists with other settings; --replace changes it"};
@@ -60,6 +63,7 @@ Status ZmqRegister::add(ZmqDefinition definition, bool may_replace, const std::s
     StoredEntry& entry = *place;
     entry.definition = std::move(definition);
     entry.term = ++last_term;
+    entry.is_paused = false;
     // A runner that may not stay passes the entry on by itself, when it has closed the socket.
     if (!entry.definition.connects) {
         entry = {entry.definition, entry.term};
@@ -71,6 +75,22 @@ Status ZmqRegister::add(ZmqDefinition definition, bool may_replace, const std::s
     return {ErrorCode::invalid_config,
             "a mesh stores at most " + std::to_string(limits::kMaxStoredZmqEntries) +
                 " entries, of 32 KB together; remove one, or put this one into a node's file"};
+}
+
+Status ZmqRegister::restore(ZmqDefinition definition, const std::string& node) {
+    if (std::ranges::count(entries, definition, &StoredEntry::definition) != 0) return {};
+    const bool connects = definition.connects;
+    Status status = add(std::move(definition), false, node);
+    if (status.ok()) std::ranges::find(entries, last_term, &StoredEntry::term)->is_paused = connects;
+    return status;
+}
+
+Status ZmqRegister::resume(std::string_view name) {
+    const auto entry = std::ranges::find(entries, name, name_of_stored_entry);
+    if (entry == entries.end())
+        return {ErrorCode::invalid_config, "the mesh stores no entry '" + printable(excerpt(name)) + "'"};
+    entry->is_paused = false;
+    return {};
 }
 
 Buffer encode_zmq_register(const ZmqRegister& value) {

@@ -22,6 +22,7 @@ struct StoredEntry {
     std::string runner{};
     std::string home{};      // the node that has last reached the peer; at first, the first runner
     bool must_wait = false;  // the runner of a former term may still have a lease
+    bool is_paused = false;  // by a restore. Feature level 5
 
     bool operator==(const StoredEntry&) const = default;
     bool may_run_at(std::string_view node) const;
@@ -35,8 +36,11 @@ struct ZmqRegister {
 
     bool operator==(const ZmqRegister&) const = default;
     const StoredEntry* find(std::uint64_t term) const;
-    // `node` becomes the first runner, if the entry allows that.
+    // `node` becomes the first runner, if the entry allows that. Adding a paused entry resumes it.
     Status add(ZmqDefinition definition, bool may_replace, const std::string& node);
+    // Like add(), but a new entry that connects is paused, and an entry that exists stays as it is.
+    Status restore(ZmqDefinition definition, const std::string& node);
+    Status resume(std::string_view name);
 };
 
 Buffer encode_zmq_register(const ZmqRegister& value);

@@ -73,7 +73,9 @@ ZmqEntryInfo ZmqSurvey::describe(const StoredEntry& entry, const Survey& survey)
     ZmqEntryInfo info{entry.definition};
     for (const std::string& node : nodes) {
         const auto report = survey.reports.find(node);
-        if (report == survey.reports.end()) {
+        if (entry.is_paused) {
+            info.sockets.push_back({node, std::string(socket_state::kPaused), "a restore has paused the entry"});
+        } else if (report == survey.reports.end()) {
             info.sockets.push_back({node, std::string(socket_state::kUnknown), "the node does not respond"});
         } else if (const auto own = std::ranges::find(report->second, entry.definition, &ZmqEntryInfo::entry);
                    own == report->second.end()) {

@@ -237,7 +237,7 @@ SPOILERS: dict[str, tuple[Callable[[Path], object], str]] = {
     "empty manifest": (lambda b: (b / "manifest").write_text(""), "is truncated"),
     "truncated manifest": (lambda b: cut(b / "manifest", 9), "truncated or damaged"),
     "damaged manifest": (lambda b: flip(b / "manifest"), "truncated or damaged"),
-    "newer format": (lambda b: write_manifest(b, read_manifest(b), b"sedge-backup 4\n"), "use a newer sedge"),
+    "newer format": (lambda b: write_manifest(b, read_manifest(b), b"sedge-backup 5\n"), "use a newer sedge"),
     "a name that is a path": (lambda b: edit_copy(b, name="../../x"), "is malformed"),
     "unfinished": (lambda b: edit_copy(b, finished_ms=0), "is unfinished"),
     "missing records": (lambda b: (b / BATCHES).unlink(), "No such file"),

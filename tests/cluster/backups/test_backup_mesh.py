@@ -181,3 +181,32 @@ def test_a_restore_stops_at_another_writers_record(secured: Mesh, large: tuple[P
     assert "another client has written there" in failure(admin, 1, "restore", backup)
     admin.run("topic", "delete", "large")
     admin.run("restore", backup)
+
+
+def test_only_another_mesh_gets_the_users_back_unasked(new_node, keys, tmp_path) -> None:
+    node, backup = new_node("own", keys=keys).start(), tmp_path / "backup"
+    own, other = Sedge(node), Sedge(new_node("other", keys=keys).start())
+
+    def access(sedge):
+        invitations = [each["invitation"] for each in sedge.json("invite", "list")["invitations"]]
+        return [each["user"] for each in sedge.json("user", "list")["users"]], sedge.json("acl", "list"), invitations
+
+    own.run("topic", "create", "t")
+    own.run("produce", "t", stdin=b"secret\n")
+    for name in ("kept", "limited", "stolen"):
+        add_user([node], name, [("read", "topic", "t")])
+    own.run("invite", "create", "fleet", "--allow", "read:t", "--out", tmp_path / "invitation")
+    own.run("backup", backup)
+    before = access(own)
+    own.run("user", "remove", "stolen")
+    own.run("acl", "remove", "limited", "read", "--topic", "t")
+    own.run("invite", "delete", "fleet")
+    own.run("topic", "delete", "t")
+    after = access(own)
+
+    assert b"--users restores them" in own.run("restore", backup).stderr
+    assert access(own) == after and own.lines("consume", "t", "-e") == ["secret"]
+    for sedge, options, users in ((other, [], b"kept, limited, stolen."), (own, ["--users"], b"limited, stolen.")):
+        said = sedge.run("restore", backup, "--skip-occupied", *options).stderr
+        assert b"permissions: " + users in said and b"invitations return: fleet." in said
+        assert access(sedge) == before

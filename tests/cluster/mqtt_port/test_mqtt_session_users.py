@@ -75,7 +75,7 @@ def test_a_namesake_gets_no_session_from_an_earlier_backup(node, tmp_path):
 def test_a_restored_user_gets_its_session_back_before_a_node_has_ended_the_old_one(node, tmp_path):
     Sedge(node).run("backup", tmp_path / "backup")
     Sedge(node).run("user", "remove", "replaced")
-    assert b"MQTT session" not in restore(node, tmp_path / "backup")
+    assert b"MQTT session" not in restore(node, tmp_path / "backup", "--users")
     assert sessions(open_port(node)) == [True, True]
 
 

@@ -151,6 +151,10 @@ inline Named<RequestBody> version_2_requests() {
         {"note_link",
          NoteLinkRequest{"hub", 7, {.subscribed_as = "oslo", .pull_starts = {{{9, Epoch{2}, {}, Offset{30}}}}}}},
         {"create_extended_link", sample_extended_link()},
+        {"export_links", ExportLinksRequest{}},
+        {"restore_link", RestoreLinkRequest{{sample_link(), Buffer(3, std::byte{7})}}},
+        {"restore_zmq_entry", RestoreZmqEntryRequest{{"feed", true, "pull", true, "tcp://meter:5555", "readings"}}},
+        {"resume_zmq_entry", ResumeZmqEntryRequest{"feed"}},
         {"create_invitation",
          CreateInvitationRequest{
              "fleet", "key", 50, 604'800'000, {{Operation::manage, ResourceKind::topic, "{user}.*"}}}},
@@ -221,6 +225,7 @@ inline Named<SampleResponse> log_group_and_link_responses() {
         {"join_group, only a name", to(JoinGroupRequest{}, JoinGroupResponse{"member-1", true})},
         {"sync_group", to(SyncGroupRequest{}, SyncGroupResponse{"consumer", "range", opaque})},
         {"create_link", to(CreateLinkRequest{}, LinkResponse{sample_link(), false, "the secret key is not sealed"})},
+        {"export_links", to(ExportLinksRequest{}, ExportLinksResponse{{{sample_link(), {}, true}}})},
         {"list_links", to(ListLinksRequest{}, ListLinksResponse{{{sample_link(), "edge-1", sample_link_status()}}})},
         {"origin_cursors",
          to(OriginCursorsRequest{},
