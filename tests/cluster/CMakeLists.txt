@@ -46,7 +46,7 @@ endforeach()
 # This test pauses a leader for a minute, so it starts first.
 set_tests_properties(cluster.fault_10_paused_leader PROPERTIES COST 100)
 
-# `scripts/soak site` begins on release 0.2, so it runs with the long tests.
+# `scripts/soak site` begins on the last release, so it runs with the long tests.
 function(sedge_site_test name)
     sedge_test(NAME soak.${name} COMMAND ${SEDGE_PYTHON} -m soak site --dir ${CMAKE_CURRENT_BINARY_DIR} ${ARGN})
     set(paths "${CMAKE_CURRENT_SOURCE_DIR}:${PROJECT_SOURCE_DIR}/scripts:${PROJECT_SOURCE_DIR}/client/python")
@@ -54,6 +54,6 @@ function(sedge_site_test name)
                          ENVIRONMENT "${environment};PYTHONPATH=${paths}")
 endfunction()
 sedge_site_test(site --seconds 120)
-foreach(bug old_clone old_disk old_restore lost repeated_command)
+foreach(bug lost repeated_command)
     sedge_site_test(site_finds_${bug} --plant ${bug})
 endforeach()

@@ -5,15 +5,11 @@ add_executable(compat_recode recode.cc)
 target_link_libraries(compat_recode PRIVATE sedge_options sedge_schema)
 set(test_needs sedged sedge_cli compat_recode)
 
-# compat.NAME runs test_NAME.py, unless further arguments tell pytest what to run.
+# compat.NAME runs test_NAME.py.
 function(sedge_compat_test name labels)
-    set(selection test_${name}.py)
-    if(ARGN)
-        set(selection ${ARGN})
-    endif()
     sedge_test(NAME compat.${name}
              COMMAND ${SEDGE_PYTHON} -B -m pytest -q --tb=short -rs -p no:cacheprovider
-                     --basetemp=${CMAKE_CURRENT_BINARY_DIR}/${name} ${selection}
+                     --basetemp=${CMAKE_CURRENT_BINARY_DIR}/${name} test_${name}.py
              WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
     set_tests_properties(compat.${name} PROPERTIES TIMEOUT 600 LABELS "${labels}" ENVIRONMENT
         "SEDGE_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};SEDGE_BUILD=${CMAKE_BINARY_DIR};CXX=${CMAKE_CXX_COMPILER}")
@@ -21,6 +17,7 @@ endfunction()
 
 sedge_compat_test(backups cluster)
 sedge_compat_test(data_directories cluster)
+sedge_compat_test(falsely_damaged cluster)
 sedge_compat_test(filtered_links cluster)
 sedge_compat_test(fleet cluster)
 sedge_compat_test(gateways cluster)
@@ -34,20 +31,19 @@ sedge_compat_test(sites_and_devices cluster)
 sedge_compat_test(kafka_members cluster)
 sedge_compat_test(quiet_settings cluster)
 sedge_compat_test(vectors compat)
-sedge_compat_test(version_1_readers cluster test_version_1_readers.py -k "not released_command")
+sedge_compat_test(version_1_readers cluster)
 
-# These run the programs of releases.list, which a machine builds once.
+# These run the programs of the last release in releases.list, which a machine builds once.
 sedge_test(NAME compat.build_releases COMMAND ${SEDGE_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/releases.py)
 set_tests_properties(compat.build_releases PROPERTIES TIMEOUT 3600 LABELS long FIXTURES_SETUP releases COST 1000)
 function(sedge_release_test name)
-    sedge_compat_test(${name} long ${ARGN})
+    sedge_compat_test(${name} long)
     set_tests_properties(compat.${name} PROPERTIES FIXTURES_REQUIRED releases)
 endfunction()
 sedge_release_test(released_programs)
 sedge_release_test(upgrade)
 sedge_release_test(upgrade_mqtt)
 sedge_release_test(upgrade_sites)
-sedge_release_test(released_command test_version_1_readers.py -k released_command)
 
 if(NOT CMAKE_CXX_FLAGS_DEBUG MATCHES "sanitize" OR NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
     sedge_compat_test(library package)

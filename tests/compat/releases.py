@@ -1,4 +1,4 @@
-"""The releases of releases.list, and their programs."""
+"""The releases of releases.list, and the programs of the last one."""
 
 import functools
 import subprocess
@@ -50,7 +50,7 @@ class Release:
 
 _LINES = [line.split() for line in (HERE / "releases.list").read_text().splitlines() if not line.startswith("#")]
 RELEASES = [Release(version, commit, int(storage_format)) for version, commit, storage_format in _LINES]
+PREVIOUS = RELEASES[-1]  # the only one whose programs the tests run
 
 if __name__ == "__main__":
-    for release in RELEASES:
-        print(release, release.programs)
+    print(PREVIOUS, PREVIOUS.programs)

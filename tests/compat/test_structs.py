@@ -58,8 +58,10 @@ def test_every_struct_unpacks_as_it_did(release: Release, released: dict[Release
     assert errors_of("clang++", include, checks_of(structs), release.api_level) == []
     if release.api_level == 1:
         assert errors_of(CXX, include, checks_of(structs), 1) == []
-    else:  # without a level, the structs that 0.2 had unpack as they did there
-        assert errors_of(CXX, include, checks_of(structs | released[RELEASES[1]]), None) == []
+    else:  # without a level, a struct unpacks as in the first release that had it, from 0.2 on
+        for earlier in reversed(RELEASES[1 : RELEASES.index(release)]):
+            structs = structs | released[earlier]
+        assert errors_of(CXX, include, checks_of(structs), None) == []
 
 
 def test_a_header_alone_has_the_level(include: Path) -> None:

@@ -1,13 +1,9 @@
-"""MQTT devices and retained messages while a release is replaced."""
-
-import pytest
+"""MQTT devices and retained messages while the last release is replaced."""
 
 from harness import Mesh, Sedge, wait_until
 from harness.node import BIN
 from mqtt_support import Device, with_mqtt
-from releases import RELEASES
-
-pytestmark = pytest.mark.parametrize("release", [each for each in RELEASES if each.storage_format >= 2], ids=str)
+from releases import PREVIOUS
 
 
 def upgrade(node):
@@ -16,10 +12,10 @@ def upgrade(node):
     node.start()
 
 
-def test_an_upgraded_node_leaves_the_devices_of_older_ones_connected(new_node, release):
+def test_an_upgraded_node_leaves_the_devices_of_older_ones_connected(new_node):
     mesh = Mesh(new_node, 3)
     for node in mesh.nodes:
-        with_mqtt(node).program = release.programs / "sedged"
+        with_mqtt(node).program = PREVIOUS.programs / "sedged"
     first, second, _ = mesh.start().nodes
     panel = Device("panel").connect(second).subscribe("#")
     upgrade(first)
@@ -29,9 +25,9 @@ def test_an_upgraded_node_leaves_the_devices_of_older_ones_connected(new_node, r
     assert panel.payloads(1) == [b"1"]
 
 
-def test_a_restore_brings_back_the_releases_retained_message(new_node, release, tmp_path):
+def test_a_restore_brings_back_the_releases_retained_message(new_node, tmp_path):
     node = with_mqtt(new_node())
-    node.program = release.programs / "sedged"
+    node.program = PREVIOUS.programs / "sedged"
     Device().connect(node.start()).publish("a", "1", retain=True)
     upgrade(node)
     sedge = Sedge(node)

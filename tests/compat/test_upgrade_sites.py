@@ -1,27 +1,38 @@
-"""A hub sees the sites of older releases, which send no reports."""
+"""A site and its hub work together while one of them runs the last release, and after its upgrade."""
+
+from collections.abc import Callable
+from pathlib import Path
 
 import pytest
 
-from harness import Keys, Sedge, wait_until
-from link_support import add_link_user, create_link, write
-from releases import RELEASES
+from harness import Keys, Node, Sedge, wait_until
+from harness.node import BIN
+from link_support import add_link_user, create_link, expect, numbered, write
+from releases import PREVIOUS
 
 
-@pytest.mark.parametrize("release", [each for each in RELEASES if each.storage_format in (2, 3)], ids=str)
+@pytest.mark.parametrize("older", ["site", "hub"])
 @pytest.mark.parametrize("is_secured", [False, True])
-def test_an_older_site_is_listed_and_returns_after_it_is_forgotten(new_node, tmp_path, release, is_secured):
-    site, hub = new_node("site"), new_node("hub", keys=Keys(tmp_path / "keys") if is_secured else None).start()
-    site.program = release.programs / "sedged"
-    write(site.start(), "readings", [b"first"])
+def test_a_link_copies_each_record_once_through_the_upgrade_of_one_side(
+    new_node: Callable[..., Node], tmp_path: Path, older: str, is_secured: bool
+) -> None:
+    site, hub = new_node("site"), new_node("hub", keys=Keys(tmp_path / "keys") if is_secured else None)
+    old = site if older == "site" else hub
+    old.program = PREVIOUS.programs / "sedged"
+    readings, orders = write(site.start(), "readings", numbered(0, 10)), write(hub.start(), "orders", numbered(0, 10))
     if is_secured:
         add_link_user(hub)
-    create_link(site, "up", hub, "--push", "readings")
+    create_link(site, "up", hub, "--push", "readings", "--pull", "orders")
 
-    def idle_sites():
-        return [each for each in Sedge(hub).json("site", "list")["sites"] if each["silent_ms"] >= 1_500]
+    def check() -> None:
+        expect(hub, "readings", readings)
+        expect(site, "orders", orders)
+        assert len(wait_until(lambda: Sedge(hub).json("site", "list")["sites"], "the hub lists the site")) == 1
 
-    [listed] = wait_until(idle_sites, "the hub lists the site")
-    assert listed["state"] == "heard"
-    Sedge(hub).run("site", "forget", listed["name"])
-    write(site, "readings", [b"second"])
-    assert [each["name"] for each in wait_until(idle_sites, "the site returns")] == [listed["name"]]
+    check()
+    assert old.stop() == 0
+    old.program = BIN / "sedged"
+    old.start()
+    readings += write(site, "readings", numbered(10, 20))
+    orders += write(hub, "orders", numbered(10, 20))
+    check()

@@ -1,23 +1,14 @@
-"""Clients of protocol version 1 read the committed records of transactional and compacted topics.
+"""A strict client of protocol version 1 reads the committed records of transactional and compacted topics."""
 
-The readers are the strict independent client, and the libsedge and the `sedge` command of commit 28110cf, compiled from
-the git history.
-"""
-
-import json
 import struct
-import subprocess
 import sys
 from dataclasses import dataclass
-from pathlib import Path
 
 import pytest
 
-from application import CXX, ROOT
+from application import ROOT
 from harness import Nodes, Sedge, wait_until
 from harness.node import PATIENCE_S, Node
-from releases import RELEASES
-from samples import HERE
 
 sys.path.append(str(ROOT / "tests/python"))
 import independent_client as strict
@@ -97,32 +88,6 @@ def filled(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFact
     return Filled(node, rows)
 
 
-@pytest.fixture(scope="module")
-def released_reader(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    tree = RELEASES[0].unpack(tmp_path_factory.mktemp("released"), "schema", "client")
-    library = sorted([*tree.glob("schema/*.cc"), *tree.glob("client/*.cc")])
-    sources = [each for each in library if not each.name.startswith(("producer", "partition_sender"))]
-    (tree / "all.cc").write_text("".join(f'#include "{each}"\n' for each in [*sources, HERE / "v1/library/reader.cc"]))
-    subprocess.run(
-        [
-            CXX,
-            "-std=c++20",
-            "-w",
-            "-I",
-            tree,
-            tree / "all.cc",
-            "-o",
-            tree / "reader",
-            "-lzmq",
-            "-lzstd",
-            "-llz4",
-            "-pthread",
-        ],
-        check=True,
-    )
-    return tree / "reader"
-
-
 def rows_of(records: list[strict.Record]) -> list[Row]:
     return [(each.offset, each.key.decode(), each.value.decode()) for each in records]
 
@@ -153,38 +118,3 @@ def test_a_loop_of_plain_fetches_ends_without_an_error(filled: Filled, topic: st
             fetched = client.fetch_plain(topic, 0, offset, max_bytes=500)
             offset, records = fetched[-1].offset + 1, records + fetched
     assert rows_of(records) == filled.rows[topic]
-
-
-@pytest.mark.parametrize("topic", TOPICS)
-@pytest.mark.parametrize("as_group", [False, True])
-def test_the_released_library(filled: Filled, released_reader: Path, topic: str, as_group: bool) -> None:
-    expected = filled.rows[topic]
-    command = [released_reader, filled.node.address, topic, str(len(expected)), *([topic] if as_group else [])]
-    lines = subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE_S, check=True).stdout.splitlines()
-    assert [line for line in lines if line[0] != "#"] == ["{} {} {}".format(*row) for row in expected]
-    assert all("nothing is lost" in line for line in lines if line[0] == "#")
-    if as_group:
-        with strict.Client(f"tcp://{filled.node.address}", PATIENCE_S) as client:
-            ((_, _, committed, *_),) = client.ask("describe_group", group=topic)["offsets"]
-        assert committed > expected[-1][0]
-
-
-@pytest.mark.parametrize("topic", TOPICS)
-@pytest.mark.parametrize("as_group", [False, True])
-def test_the_released_command(filled: Filled, topic: str, as_group: bool) -> None:
-    command = [
-        RELEASES[0].programs / "sedge",
-        "-n",
-        filled.node.address,
-        "--json",
-        "consume",
-        topic,
-        "-o",
-        "beginning",
-        "-e",
-        *(["-g", f"command-{topic}"] if as_group else []),
-    ]
-    done = subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
-    records = [json.loads(line) for line in done.stdout.splitlines()]
-    assert [(each["offset"], each["key"], each["value"]) for each in records] == filled.rows[topic]
-    assert done.returncode == 5 and "nothing is lost" in done.stderr

@@ -64,15 +64,13 @@ def main():
     parser.add_argument("--hold", action="store_true", help="after a failure `site` keeps its nodes until you press Enter")
     parser.add_argument("--topics", type=int, default=100_000, help="how many topics `churned` creates and deletes (100000)")
     parser.add_argument("--old", help="an older build's sedged, for `upgraded` (default: scripts/build_release builds the released commit)")
-    parser.add_argument("--keys", action="store_true", help="secure the nodes and their clients with CURVE; leaves out `upgraded`")
+    parser.add_argument("--keys", action="store_true", help="secure the nodes and their clients with CURVE")
     parser.add_argument("--dir", default=os.environ.get("SEDGE_SOAK_DIR", "."), type=Path, help="where the nodes keep their data meanwhile")
     options = parser.parse_args()
     unknown = [name for name in options.work if name not in WORK]
     if unknown:
         parser.error(f"no such work: {', '.join(unknown)}; there are {', '.join(WORK)}")
-    if options.keys and "upgraded" in options.work:
-        parser.error("`upgraded` cannot run with --keys, because the released sedged has no keys")
-    work = options.work or [name for name in WORK if not (options.keys and name == "upgraded")]
+    work = options.work or list(WORK)
     if "upgraded" in work or "secured" in work:
         options.old = options.old or released_sedged()
         if not os.path.isfile(options.old) or not os.access(options.old, os.X_OK):

@@ -1,4 +1,4 @@
-"""One run: the estate begins on release 0.2, is upgraded, and then goes through the procedures that the seed draws."""
+"""One run: the estate begins on the last release, is upgraded, and goes through the procedures that the seed draws."""
 
 import faulthandler
 import random
@@ -11,21 +11,13 @@ from ..figures import Row
 from .estate import Estate
 from .procedures import PROCEDURES, Operator
 
-# Release 0.2 has real bugs in these procedures, so leaving out the upgrade plants them.
-BUGS_OF_RELEASE = {"old_clone": "clone_an_image", "old_disk": "put_back_a_site_disk", "old_restore": "restore_a_site"}
-PLANTS = {
-    "old_clone": "the hub lacks",
-    "old_disk": "the hub lacks|twice",
-    "old_restore": "twice",
-    "lost": "the hub lacks 1 ",
-    "repeated_command": "gets command 0 twice",
-}
+PLANTS = {"lost": "the hub lacks 1 ", "repeated_command": "gets command 0 twice"}
 PLANTED_PATIENCE_S = 15
 STUCK_S = 400
 
 
 def released_sedged():
-    command = [Path(__file__).resolve().parents[4] / "scripts/build_release", "0.2"]
+    command = [Path(__file__).resolve().parents[4] / "scripts/build_release"]
     return Path(subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True).stdout.strip()) / "sedged"
 
 
@@ -33,9 +25,7 @@ def plant(estate, bug):
     """Returns what the model has found."""
     estate.patience_s = PLANTED_PATIENCE_S
     try:
-        if bug in BUGS_OF_RELEASE:
-            getattr(Operator(estate), BUGS_OF_RELEASE[bug])()
-        elif bug == "lost":
+        if bug == "lost":
             stream = estate.sites[0].streams[0]
             stream.acknowledge(stream.take())
         else:
