@@ -7,6 +7,8 @@ from samples import VERSIONS, missing_from
 
 # All that the old default allowed still works.
 RAISED_LIMITS = {'"mqtt_max_packet": "1MB"': '"mqtt_max_packet": "4MB"'}
+# The changelog has a step for each.
+CHANGED_DEFAULTS = {'"http_monitoring": "open"': '"http_monitoring": "auto"'}
 
 
 def test_nothing_was_removed_or_changed(new_node, tmp_path):
@@ -15,7 +17,7 @@ def test_nothing_was_removed_or_changed(new_node, tmp_path):
     assert set(interface.LATER_COMMANDS) <= observed["commands"].keys()
     for version in VERSIONS:
         text = (version / "interface.json").read_text()
-        for old, new in RAISED_LIMITS.items():
+        for old, new in (RAISED_LIMITS | CHANGED_DEFAULTS).items():
             text = text.replace(old, new)
         assert missing_from(observed, json.loads(text), version.name) == []
 

@@ -18,7 +18,7 @@ assert (package / "py.typed").exists()
 assert importlib.metadata.version("sedge") == sedge.__version__
 
 example = re.search(r"```python\n(.*?)```", importlib.metadata.metadata("sedge").get_payload(), re.DOTALL)[1]
-with Node(os.environ["SEDGE_BIN"], sys.argv[1], "--segment-bytes", "16MB") as node:
+with Node(os.environ["SEDGE_BIN"], sys.argv[1], "--segment-bytes", "16MB", "--data-in-memory", "true") as node:
     program = example.replace("127.0.0.1:7701", node.address).replace("records(timeout=1)", "poll(timeout=120)")
     output = subprocess.run([sys.executable, "-c", program], stdout=subprocess.PIPE, check=True, timeout=300).stdout
 assert output == b"1 0\nb'boiler' b'71.5'\n", output

@@ -18,7 +18,7 @@ def block_with(page, text):
 
 programs, folder = Path(os.environ["SEDGE_BIN"]).resolve(), sys.argv[1]
 commands = block_with("docs/guide/recipes.md", "> rooms.jsonl")
-with Node(programs, folder, "--segment-bytes", "16MB") as node:
+with Node(programs, folder, "--segment-bytes", "16MB", "--data-in-memory", "true") as node:
     environment = {"PATH": f"{programs}:{os.environ['PATH']}", "SEDGE_NODES": node.address}
     subprocess.check_output(["bash", "-e", "-c", commands], cwd=folder, env=environment, timeout=300)
 
