@@ -10,8 +10,8 @@ PAGE = ROOT / "docs/reference/health.md"
 
 def main():
     complaints = Complaints()
-    problems, notices, notes = re.split(r"^## (?:Notices|Configuration notes)$", PAGE.read_text(), flags=re.M)
-    sections = {"problem": problems, "notice": notices, "note": notes}
+    parts = re.split(r"^## (?:Losses|Notices|Configuration notes)$", PAGE.read_text(), flags=re.M)
+    sections = dict(zip(("problem", "loss", "notice", "note"), parts, strict=True))
     rows = re.findall(r'HealthRow\{"(\w+)", Severity::(\w+)', TABLE.read_text())
     assert rows
     for name, severity in rows:
