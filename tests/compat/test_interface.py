@@ -8,7 +8,10 @@ from samples import VERSIONS, missing_from
 # All that the old default allowed still works.
 RAISED_LIMITS = {'"mqtt_max_packet": "1MB"': '"mqtt_max_packet": "4MB"'}
 # The changelog has a step for each.
-CHANGED_DEFAULTS = {'"http_monitoring": "open"': '"http_monitoring": "auto"'}
+CHANGED_DEFAULTS = {
+    '"http_monitoring": "open"': '"http_monitoring": "auto"',
+    '"default_replicas": 1': '"default_replicas": "auto"',
+}
 
 
 def test_nothing_was_removed_or_changed(new_node, tmp_path):

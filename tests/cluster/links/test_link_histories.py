@@ -129,7 +129,7 @@ def test_the_gap_of_a_deleted_source_outlasts_a_restart(new_node):
     site.stop()
     hub.start()
     wait_for_link(site.start(), "up", lambda link: link["state"] == "caught_up", "it has caught up")
-    assert "dropped 3 records" in Sedge(site).advice("link_gap")
+    assert "lost 3 records" in Sedge(site).advice("link_gap")
 
 
 def test_a_push_keeps_the_records_of_a_log_that_begins_again_during_an_outage(new_node):

@@ -187,7 +187,7 @@ def test_health_notes_a_queue_that_went_with_its_topic(new_node):
     Sedge(node).run("topic", "delete", "mqtt")
     sensor.publish("door", "kept")
     assert panel.connect(node).payloads(1) == [b"kept"]
-    wait_until(lambda: "mqtt_gap" in Sedge(node).run("cluster", "health").stdout.decode(), "the notice")
+    wait_until(lambda: Sedge(node).advice("mqtt_gap"), "the loss")
 
 
 def test_health_notes_records_that_a_new_rule_hides(new_node):
@@ -196,7 +196,7 @@ def test_health_notes_records_that_a_new_rule_hides(new_node):
     Sedge(node).run("mqtt", "rule", "add", "door/+", "doors")
     Device().connect(node).subscribe("door/#")
     Sedge(node).run("produce", "commands", "-K", "=", stdin=b"door/1=open\n")
-    wait_until(lambda: "mqtt_gap" in Sedge(node).run("cluster", "health").stdout.decode(), "the notice")
+    wait_until(lambda: Sedge(node).advice("mqtt_skipping"), "the notice")
 
 
 def test_retained_messages_end_with_their_topic(new_node):
@@ -362,4 +362,4 @@ def test_health_notes_a_programs_records_under_a_rule_that_came_while_no_node_se
     sedge.run("mqtt", "rule", "add", "plant/#", "plant")
     sedge.run("mqtt", "publish", "plant/valve", "open")
     node.start()
-    wait_until(lambda: b"mqtt_gap" in sedge.run("cluster", "health", ok=False).stdout, "the notice")
+    wait_until(lambda: sedge.advice("mqtt_gap"), "the loss")

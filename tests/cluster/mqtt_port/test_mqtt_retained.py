@@ -133,7 +133,7 @@ def test_a_record_in_the_former_topic_needs_the_permission_for_the_new_one(new_n
     source.run("produce", "mqtt", "-K", ":", stdin=b"cmd/valve:after\nend:end\n")
     assert [each.payload for each in valve.until()] == [b"after"] * may_write
     if not may_write:
-        wait_until(lambda: b"mqtt_gap" in admin.run("--json", "cluster", "health", ok=False).stdout, "health tells")
+        wait_until(lambda: admin.advice("mqtt_skipping"), "health tells")
 
 
 def test_a_binary_header_does_not_end_a_subscribers_connection(new_node):
@@ -167,7 +167,7 @@ def test_a_site_in_1970_changes_the_retained_setting_that_it_has_from_its_hub(ne
         record = json.dumps({"key": "a", "value": from_site, "timestamp_ms": 60_000}).encode()
         site.run("produce", "mqtt", "--input", "json", "-H", "mqtt.retain=1", stdin=record)
         wait_until(lambda value=from_site: listed(site) == listed(hub) == {"a": value}, "both retain the site's")
-    assert b"mqtt_gap" not in site.run("--json", "cluster", "health", ok=False).stdout
+    assert not site.advice("mqtt_skipping") and not site.advice("mqtt_gap")
 
 
 def test_health_tells_of_a_record_that_cannot_be_retained(new_node):

@@ -177,7 +177,7 @@ def test_a_user_writes_only_its_keys(new_node, keys, sockets):
     assert ask(boiler, b"pump", b"b") == [b"ERROR user 'boiler' may not write the key 'pump'"]
     assert ask(boiler, b"c")[0].startswith(b"ERROR")
     assert (
-        "without a key" in wait_until(lambda: [m for m in health(node, "zmq_dropping") if "2 time" in m], "a notice")[0]
+        "without a key" in wait_until(lambda: [m for m in health(node, "zmq_skipping") if "2 time" in m], "a notice")[0]
     )
     sedge.run("acl", "allow", "boiler", "write", "--topic", "t", "--key", "pump")
     assert ask(boiler, b"pump", b"d") == [b"OK"]

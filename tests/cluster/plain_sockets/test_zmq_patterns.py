@@ -189,7 +189,7 @@ def test_health_names_peers_that_are_refused_or_cut_off(new_node, sockets):
     sockets.open(zmq.PUB, front)
     sockets.open(zmq.SUB, back, subscribe=bytes(600), reconnect_ivl=-1)
     assert "PUSH socket" in wait_until(lambda: health(node, "zmq_no_peer"), "the wrong type is noted")[0]
-    assert "subscriptions" in wait_until(lambda: health(node, "zmq_dropping"), "the limit is named")[0]
+    assert "subscriptions" in wait_until(lambda: health(node, "zmq_skipping"), "the limit is named")[0]
 
 
 def test_last_values_follow_keys_through_growths_and_chosen_partitions(new_node, sockets):

@@ -202,8 +202,10 @@ bool RetainedStore::fits(const RecordView& record, bool reports) const {
         return false;
     }
     if (reports)
-        context_.report_gap("a record for '" + std::string(excerpt(name_of(record))) +
-                            "' is not retained, because it is too large or has too many headers");
+        context_.report_loss({}, "not_retained",
+                             "a record for '" + std::string(excerpt(name_of(record))) +
+                                 "' is not retained, because it is too large or has too many headers",
+                             1);
     return false;
 }
 

@@ -194,9 +194,9 @@ class Estate:
                 site.panel.check(self.draw.choice(site.place.nodes), self.patience_s)
         if self.shared:
             self.shared.check()
-        # A drop is named for an hour.
-        allowed = {site.place: ["link_gap"] * site.has_dropped for site in self.sites}
-        allowed[self.hub] = ["copy_gap"] * any(site.has_dropped for site in self.sites)
+        # Nobody acknowledges the losses of a drop.
+        allowed = {site.place: ["link_gap", "group_gap", "mqtt_gap"] * site.has_dropped for site in self.sites}
+        allowed[self.hub] = ["copy_gap", "site_loss"] * any(site.has_dropped for site in self.sites)
         for place, kinds in allowed.items():
 
             def trouble(place=place, kinds=kinds):

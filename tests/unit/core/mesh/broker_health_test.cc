@@ -137,7 +137,7 @@ TEST_CASE("a topic of MQTT with one replica is named once the mesh could hold mo
     for (const char* topic : {"meters", "other"})
         REQUIRE(MeshShell::error(mesh.ask(0, CreateTopicRequest{topic, 1, 1, {}})) == ErrorCode::ok);
     REQUIRE(mesh.until([&] { return MeshShell::error(mesh.ask(0, AddMqttRuleRequest{"m/#", "meters"})) == ErrorCode::ok; }));
-    CHECK(mesh.until([&] { return has(mesh.advice("mqtt_on_one_node", "meters"), "sedge topic alter meters replicas=3"); }));
+    CHECK(mesh.until([&] { return has(mesh.advice("mqtt_on_one_node", "meters"), "sedge topic alter meters replicas=auto"); }));
     CHECK(mesh.advice("mqtt_on_one_node", "other").empty());
     REQUIRE(MeshShell::error(mesh.ask(0, AlterTopicRequest{"meters", {{"replicas", "3"}}})) == ErrorCode::ok);
     CHECK(mesh.until([&] { return mesh.advice("mqtt_on_one_node", "meters").empty(); }));

@@ -148,15 +148,18 @@ TEST_CASE("every node shows the runner's status", "[broker_links]") {
     CHECK(mesh.metric(1, "sedge_link_lag_records") == 7);
     const auto health = body_of<ClusterHealthResponse>(mesh.ask(1, ClusterHealthRequest{}));
     CHECK_FALSE(health.healthy);
-    for (const char* kind : {"link_stalled", "link_gap"})
-        CHECK(std::ranges::count(health.problems, kind, &HealthProblem::kind) == 1);
+    CHECK(std::ranges::count(health.problems, "link_stalled", &HealthProblem::kind) == 1);
     const auto hidden = body_of<ClusterHealthResponse>(mesh.ask_as(mesh.add_user("ann"), 1, ClusterHealthRequest{}));
     CHECK(hidden.problems.at(0).kind == "hidden_problems");
 
     mesh.administer(AlterLinkRequest{"hub", true}, 1);
-    CHECK(body_of<ClusterHealthResponse>(mesh.ask(1, ClusterHealthRequest{})).healthy);  // in spite of the gap
-    mesh.now.wall_ms += 3'600'000;
-    CHECK_FALSE(mesh.problem(1, "link_gap"));
+    CHECK(body_of<ClusterHealthResponse>(mesh.ask(1, ClusterHealthRequest{})).healthy);
+
+    mesh.broker(0).links().report_losses(mesh.now, {{{"link_gap", "hub"}, 7, 0, 5}});
+    REQUIRE(mesh.until([&] { return mesh.problem(1, "link_gap").has_value(); }));
+    const auto lost = body_of<ClusterHealthResponse>(mesh.ask_as(mesh.add_user("bob"), 1, ClusterHealthRequest{}));
+    CHECK_FALSE(lost.healthy);
+    CHECK(lost.problems.at(0).kind == "hidden_losses");
 }
 
 TEST_CASE("a runner that lives but does not respond shows as a stall", "[broker_links]") {

@@ -62,7 +62,7 @@ TEST_CASE("a partition without any in-sync replica waits until the loss is accep
     CHECK(MeshShell::error(missing) == ErrorCode::damaged);
     CHECK(std::get<ErrorResponse>(missing.response.body).next_offset == Offset{mesh.stored});
     CHECK(values_of(mesh.ask(asked, fetch_request("t", mesh.stored))) == std::vector<std::string>{"next"});
-    CHECK(has_problem(mesh.problems(), "records_lost", "offsets " + std::to_string(lost_from.value)));
+    CHECK(mesh.until([&] { return has_problem(mesh.problems(), "records_lost", "offsets " + std::to_string(lost_from.value)); }));
 
     // The next one that comes with an empty disk gets the same log, the gap included; and a restart keeps it.
     mesh.start(mesh.lost);
