@@ -5,9 +5,9 @@
 // themselves are the same at every level, so one library serves all levels, and the newer fields keep their names.
 #pragma once
 
-#if defined(SEDGE_API_LEVEL) && (SEDGE_API_LEVEL < 1 || SEDGE_API_LEVEL > 4)
-#error "SEDGE_API_LEVEL is 1 to 4, for programs written for release 0.1 to 0.4"
-#elif !defined(SEDGE_API_LEVEL) || SEDGE_API_LEVEL < 4
+#if defined(SEDGE_API_LEVEL) && (SEDGE_API_LEVEL < 1 || SEDGE_API_LEVEL > 5)
+#error "SEDGE_API_LEVEL is 1 to 5, for programs written for release 0.1 to 0.5"
+#elif !defined(SEDGE_API_LEVEL) || SEDGE_API_LEVEL < 5
 
 #include <cstddef>
 #include <tuple>
@@ -79,6 +79,9 @@ SEDGE_RELEASED_FIELDS(GroupHeartbeatRequest, s.group, s.member, s.epoch, s.topic
                       s.instance);
 SEDGE_RELEASED_FIELDS(ProduceRequest, s.topic, s.partition, s.acks, s.merge_answers, s.key, s.value, s.timestamp_ms,
                       s.headers, s.at_offset);
+#else
+SEDGE_RELEASED_FIELDS(ProduceRequest, s.topic, s.partition, s.acks, s.merge_answers, s.key, s.value, s.timestamp_ms,
+                      s.headers, s.at_offset, s.condition, s.min_offset, s.writer);
 #endif
 
 // Release 0.1 did not have these.
@@ -95,7 +98,7 @@ SEDGE_RELEASED_FIELDS(ListUsersRequest, s.user, s.after, s.with_passwords);
 SEDGE_RELEASED_FIELDS(NewLink, s.definition, s.remote_keys, s.replace);
 SEDGE_RELEASED_FIELDS(Permission, s.operation, s.resource, s.pattern);
 SEDGE_RELEASED_FIELDS(RemovePermissionRequest, s.user, s.operation, s.resource, s.pattern);
-#else
+#elif SEDGE_API_LEVEL == 3
 SEDGE_RELEASED_FIELDS(LinkStatus, s.id, s.state, s.stall, s.remote_mesh, s.last_contact_ms, s.lag_records, s.lag_bytes,
                       s.rate, s.catch_up_ms, s.copied_records, s.copied_bytes, s.gaps, s.topics, s.delivery,
                       s.dead_letters);
@@ -103,6 +106,7 @@ SEDGE_RELEASED_FIELDS(ListUsersRequest, s.user, s.after, s.with_passwords, s.eff
 #endif
 
 // These have grown only after release 0.3.
+#if !defined(SEDGE_API_LEVEL) || SEDGE_API_LEVEL < 4
 SEDGE_RELEASED_FIELDS(CreateInvitationRequest, s.name, s.public_key, s.uses, s.lifetime_ms, s.permissions);
 SEDGE_RELEASED_FIELDS(CursorHistory, s.mesh_id, s.topic_id, s.partition, s.cursor, s.gap_ms, s.past, s.is_whole);
 SEDGE_RELEASED_FIELDS(FetchedPart, s.error, s.message, s.next_offset, s.start, s.end, s.high_watermark, s.stable_end,
@@ -110,6 +114,9 @@ SEDGE_RELEASED_FIELDS(FetchedPart, s.error, s.message, s.next_offset, s.start, s
 SEDGE_RELEASED_FIELDS(InvitationInfo, s.name, s.public_key, s.uses, s.used, s.expires_ms, s.permissions);
 SEDGE_RELEASED_FIELDS(ListUsersResponse, s.users, s.more);
 SEDGE_RELEASED_FIELDS(OriginHistoryResponse, s.cursors, s.relayed, s.has_copies);
+#endif
+
+SEDGE_RELEASED_FIELDS(ReportSiteRequest, s.report, s.complete_age_ms);
 
 #undef SEDGE_RELEASED_FIELDS
 

@@ -255,7 +255,7 @@ Admission Node::client_admission() {
 }
 
 std::optional<UserQuotas::Profile> Node::quota_profile(const Principal& principal) const {
-    if (principal.kind != Principal::Kind::user || !broker_->is_valid(principal)) return std::nullopt;
+    if (principal.kind != Principal::Kind::user || !broker_->users().is_valid(principal)) return std::nullopt;
     return UserQuotas::Profile{std::string(broker_->users().name_of(principal)), broker_->users().quota_of(principal)};
 }
 

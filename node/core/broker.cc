@@ -244,8 +244,6 @@ std::optional<Principal> Broker::authenticate(const PublicKey& key) const { retu
 
 bool Broker::knows_users(Now now) const { return parts_->user_service.knows_users(now); }
 
-bool Broker::is_valid(const Principal& principal) const { return parts_->users.is_valid(principal); }
-
 bool Broker::allows(const Principal& principal, Operation operation, ResourceKind resource, std::string_view name) const {
     const UserDirectory& users = parts_->users;
     return users.allows(principal, operation, resource, name) &&

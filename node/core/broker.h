@@ -129,8 +129,6 @@ class Broker {
     std::optional<Principal> authenticate(const PublicKey& key) const;
     // False for up to 3 s after the start: this node may have yet to learn that users were added or removed.
     bool knows_users(Now now) const;
-    // False once the user has been removed or its key replaced. The core then rejects the principal's requests.
-    bool is_valid(const Principal& principal) const;
     // False if the principal may use only some keys of the topic.
     bool allows(const Principal& principal, Operation operation, ResourceKind resource, std::string_view name) const;
     // For their logins, names, quotas and permitted keys.

@@ -17,6 +17,7 @@ endfunction()
 
 sedge_compat_test(backups cluster)
 sedge_compat_test(data_directories cluster)
+sedge_compat_test(defaults cluster)
 sedge_compat_test(falsely_damaged cluster)
 sedge_compat_test(filtered_links cluster)
 sedge_compat_test(fleet cluster)

@@ -8,7 +8,7 @@ MAX_LINES = 600
 CODE = (".h", ".cc", ".py", ".cmake", ".txt", ".sh", "")
 # An absolute path lies in a directory that is the same on every Debian system, or is a route of an HTTP API.
 SYSTEM = {"bin", "dev", "etc", "lib", "mnt", "proc", "run", "srv", "sys", "usr", "var"}
-ROUTES = {"mqtt", "api", "cluster", "connectors", "console", "groups", "links", "messages", "nodes", "sites", "topics", "transactions", "users", "zmq"}
+ROUTES = {"mqtt", "api", "cluster", "connectors", "console", "groups", "links", "losses", "messages", "nodes", "sites", "topics", "transactions", "users", "zmq"}
 ABSOLUTE = re.compile(r"""(?:^|[\s=(])["'`]?/([A-Za-z][\w.-]*)/[\w.%]""")
 # Paths in a container or a test's own system, and texts that only look like paths.
 MADE_UP = re.compile(

@@ -17,7 +17,7 @@ ALLOWED = {
     "client": ("schema/", "client/"),
 }
 LAYERS = {
-    "node/core": "base peer journal membership consensus cluster access log planning startup replication topics keys requests compaction groups balance links invitations sites devices plain_sockets health dispatch".split(),
+    "node/core": "base peer journal membership consensus cluster access losses log planning startup replication topics keys requests compaction groups balance links invitations sites devices plain_sockets readers health dispatch".split(),
     "node/io": "os config storage net quota zmq gateway listener link http kafka mqtt".split(),
     "node/gateway": "session link zmq_plain http_api kafka mqtt far_systems".split(),
 }

@@ -130,7 +130,7 @@ void LinkService::on_request(Now now, const ConnectionId& from, std::uint64_t co
     Status status = check_link(given);
     if (status.ok()) status = check_link_memory(given.memory);
     if (status.ok()) status = check_remotes(given);
-    if (status.ok()) status = cluster_.check_level(kNewestFeatureLevel, "restore a link");
+    if (status.ok()) status = cluster_.check_level(kFeatureLevel5, "restore a link");
     if (status.ok()) status = check_capacity(now);
     Result<StoredLink> link = status.ok() ? LinkKeyring::import_link(request.sealed) : status;
     if (!link.ok()) return responder_.reject(from, correlation_id, link.status());

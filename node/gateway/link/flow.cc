@@ -220,7 +220,7 @@ bool Flow::is_caught_up() const {
 
 void Flow::add_losses(std::uint64_t now_ms, std::vector<LossReport>& losses) const {
     for (const auto& copy : copies_) {
-        const std::uint64_t missed = copy->missed_records();
+        const std::uint64_t missed = copy->progress().missed;
         if (missed == 0) continue;
         const std::uint64_t tag = source_tag(copy->pair().source_id, copy->index());
         losses.push_back({link_loss(route_.link, copy->pair().source, "removed",

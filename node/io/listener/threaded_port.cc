@@ -111,7 +111,7 @@ void ThreadedPort::on_turn(Now now) {
 
 Result<UserThrottles> ThreadedPort::seat(const Client& client) {
     seats_.erase(client.number);
-    if (!broker_->is_valid(client.principal)) {
+    if (!broker_->users().is_valid(client.principal)) {
         return Status{ErrorCode::not_authorized, "the user was removed, or its password was changed"};
     }
     auto ticket = quotas_.admit(client.principal, [this, number = client.number] {
@@ -124,7 +124,7 @@ Result<UserThrottles> ThreadedPort::seat(const Client& client) {
 void ThreadedPort::on_access_changed() {
     if (hooks_.on_access_changed) gateway_thread_.post(hooks_.on_access_changed);
     std::erase_if(seats_, [this](const auto& each) {
-        if (broker_->is_valid(each.second.principal)) return false;
+        if (broker_->users().is_valid(each.second.principal)) return false;
         gateway_thread_.post([this, number = each.first] { hooks_.on_revoked(number); });
         return true;
     });

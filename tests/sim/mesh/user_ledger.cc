@@ -80,7 +80,7 @@ void UserLedger::look_at_users(const MeshNode& node, NodeView& view) {
     view.readers.clear();
     for (const auto& [number, credential] : credentials_) {
         const Principal principal{Principal::Kind::user, number};
-        if (!broker.is_valid(principal)) {
+        if (!broker.users().is_valid(principal)) {
             if (view.valid.erase(number) == 0) continue;
             view.ending.insert(number);
             if (is_forgotten(credential.user)) mark_("users dropped after they were forgotten");
@@ -147,7 +147,9 @@ bool UserLedger::is_up_to_date(const MeshNode& node) const {
             return false;
         }
     }
-    const auto is_valid = [&](std::uint64_t number) { return broker.is_valid({Principal::Kind::user, number}); };
+    const auto is_valid = [&](std::uint64_t number) {
+        return broker.users().is_valid({Principal::Kind::user, number});
+    };
     return std::cmp_equal(std::ranges::count_if(order_, is_valid), keys);
 }
 

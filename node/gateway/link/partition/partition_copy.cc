@@ -489,23 +489,21 @@ std::uint64_t PartitionCopy::unsent_bytes() const { return offsets_between(posit
 
 CopyProgress PartitionCopy::progress() const {
     if (!was_located_) return {beginning_.first()};
+    const Offset start = beginning_.floor().value_or(Offset{});
+    const std::uint64_t missed =
+        missed_ + offsets_between(std::max(batches_.empty() ? position_.next : batches_end_, gap_floor_), start_);
     if (rewound_records_) {
         const std::uint64_t unsent = std::min(end().value, std::max<std::uint64_t>(*rewound_records_, 1));
-        return {beginning_.first(), beginning_.floor().value_or(Offset{}), Offset{end().value - unsent}, true};
+        return {beginning_.first(), start, Offset{end().value - unsent}, true, missed};
     }
     const Offset done = track_.is_settled() ? position_.next : std::min(track_.sent(), position_.next);
-    return {beginning_.first(), beginning_.floor().value_or(Offset{}), std::max(done, floor_), track_.is_settled()};
+    return {beginning_.first(), start, std::max(done, floor_), track_.is_settled(), missed};
 }
 
 std::uint64_t PartitionCopy::lag_records() const {
     const Offset done = track_.is_settled() ? position_.next : std::min(track_.sent(), position_.next);
     return std::max(offsets_between(std::max({done, start_, floor_}), end_),
                     std::max(lag_before_doubt_, rewound_records_.value_or(0)));
-}
-
-std::uint64_t PartitionCopy::missed_records() const {
-    if (!was_located_) return 0;
-    return missed_ + offsets_between(std::max(batches_.empty() ? position_.next : batches_end_, gap_floor_), start_);
 }
 
 void PartitionCopy::add_to(LinkTopicStatus& status, std::uint64_t now_ms, std::uint64_t wall_ms) const {
@@ -518,7 +516,7 @@ void PartitionCopy::add_to(LinkTopicStatus& status, std::uint64_t now_ms, std::u
     const Offset sent = std::min(track_.sent(), position_.next);
     // Retention goes by what the node has stored for a partition that is left out.
     if (is_located_) status.partitions.push_back({index_, sent, std::max(end_, sent)});
-    const std::uint64_t missed = missed_records();
+    const std::uint64_t missed = progress().missed;
     if (missed == 0) return;
     status.gaps.records += missed;
     const std::uint64_t found_ms = gap_ms_ != 0 ? wall_ms - std::min(wall_ms, now_ms - gap_ms_) : track_.gap_wall_ms();

@@ -50,6 +50,8 @@ struct CopyProgress {
     std::optional<Offset> start{};  // where the link's definition lets the copy begin
     std::optional<Offset> sent{};   // the receiver has all that the link has to copy below it
     bool is_settled = false;        // and nothing beyond it from this copy
+    // All that the source has dropped before it was copied, as far as the receiver's cursor remembers.
+    std::uint64_t missed = 0;
 };
 
 // What a copy wants next. With the last two it has read its records of the link's present round.
@@ -117,8 +119,6 @@ class PartitionCopy {
     std::uint64_t unsent_bytes() const;
     std::uint64_t lag_records() const;
     CopyProgress progress() const;
-    // All that the source has dropped before it was copied, as far as the receiver's cursor remembers.
-    std::uint64_t missed_records() const;
     // True once the receiver is known to have all that there is to copy.
     bool is_caught_up() const {
         return is_located_ && track_.is_settled() && !is_behind() && missed_ == track_.head().missed;

@@ -35,7 +35,7 @@ TEST_CASE("a user is added, altered and removed", "[broker_users]") {
     CHECK(MeshShell::error(mesh.ask(0, ListUsersRequest{"ann"})) == ErrorCode::unknown_user);
 
     const Principal second = mesh.add_user("ann");
-    CHECK_FALSE(mesh.broker(0).is_valid(first));
+    CHECK_FALSE(mesh.broker(0).users().is_valid(first));
     CHECK_FALSE(mesh.broker(0).allows(second, Operation::read, ResourceKind::topic, "t"));
     CHECK(
         mesh.log_lines(0, "user_added") ==
@@ -153,14 +153,14 @@ TEST_CASE("a node that restarts alone knows its users, and takes no stale update
     for (int restarts = 0; restarts < 2; ++restarts) {  // the second start reads a checkpoint
         mesh.restart(at);
         CHECK(mesh.broker(at).authenticate(key_of("ann")) == ann);
-        CHECK_FALSE(mesh.broker(at).is_valid(bob));
+        CHECK_FALSE(mesh.broker(at).users().is_valid(bob));
         mesh.pass(10);
     }
     mesh.cut.erase({at, stale});
     mesh.cut.erase({stale, at});
-    REQUIRE(mesh.broker(stale).is_valid(bob));
-    CHECK_FALSE(mesh.until([&] { return mesh.broker(at).is_valid(bob); }, 7'000));
-    CHECK(mesh.broker(at).is_valid(ann));
+    REQUIRE(mesh.broker(stale).users().is_valid(bob));
+    CHECK_FALSE(mesh.until([&] { return mesh.broker(at).users().is_valid(bob); }, 7'000));
+    CHECK(mesh.broker(at).users().is_valid(ann));
     mesh.cut.clear();
     CHECK(mesh.until([&] { return mesh.nodes_that_accept(bob) == 0; }));
 }
@@ -176,7 +176,7 @@ TEST_CASE("a restarted node says that it knows its users only after it has caugh
     mesh.start(2);
     CHECK_FALSE(mesh.broker(2).knows_users(mesh.now));
     CHECK(mesh.until([&] { return mesh.broker(2).knows_users(mesh.now); }, 1'500));
-    CHECK(mesh.broker(2).is_valid(ann) == is_partitioned);
+    CHECK(mesh.broker(2).users().is_valid(ann) == is_partitioned);
 }
 
 TEST_CASE("a gateway learns that a user is unknown only from the voters", "[broker_users]") {

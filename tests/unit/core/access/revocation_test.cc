@@ -25,19 +25,19 @@ TEST_CASE("one request voids a user's key, logins and certificates, and keeps it
     mesh.pass(100);
     CHECK(until_ms >= before_ms);
     CHECK(mesh.nodes_that_accept(by_key) == 0);
-    CHECK_FALSE(mesh.broker(1).is_valid(by_certificate));
+    CHECK_FALSE(mesh.broker(1).users().is_valid(by_certificate));
     CHECK(mesh.revoked_until(1, "press") == until_ms);
     CHECK(mesh.users_at(1).at(0).permissions.size() == 1);
-    CHECK(mesh.broker(1).is_valid(mesh.broker(1).users().find_login("press")->principal));
+    CHECK(mesh.broker(1).users().is_valid(mesh.broker(1).users().find_login("press")->principal));
 }
 
 TEST_CASE("revoking the admin's certificates leaves its key valid") {
     RevokingMesh mesh;
     const Principal by_certificate = mesh.broker(2).users().find_login(kAdminName)->principal;
-    REQUIRE(mesh.broker(2).is_valid(by_certificate));
+    REQUIRE(mesh.broker(2).users().is_valid(by_certificate));
     const std::uint64_t until_ms = mesh.revoke({kAdminName});
     mesh.pass(100);
-    CHECK_FALSE(mesh.broker(2).is_valid(by_certificate));
+    CHECK_FALSE(mesh.broker(2).users().is_valid(by_certificate));
     CHECK(mesh.revoked_until(2, kAdminName) == until_ms);
     CHECK(mesh.nodes_that_accept(kAdminPrincipal) == 3);
 }

@@ -81,7 +81,7 @@ TEST_CASE("old keys are forgotten, and present ones stay reserved", "[user_forge
     mesh.restart(0);
     mesh.pass(4'000);
     CHECK(mesh.metric(0, "sedge_registers") < kFewRegisters);
-    CHECK(mesh.broker(0).is_valid(mesh.ann));
+    CHECK(mesh.broker(0).users().is_valid(mesh.ann));
     CHECK(mesh.nodes_that_accept(mesh.bob) == 0);
     for (const PublicKey& held : {key_of("ann"), numbered_key(mesh.last_key)})
         CHECK(MeshShell::error(mesh.ask(0, AddUserRequest{"di", to_z85(held)})) == ErrorCode::invalid_config);
@@ -110,18 +110,18 @@ TEST_CASE("a forgotten user does not come back from a node that missed its remov
         }
         mesh.start(last);
         REQUIRE(mesh.until([&] { return mesh.broker(last).knows_users(mesh.now); }));
-        CHECK(!mesh.broker(last).is_valid(mesh.bob));
+        CHECK(!mesh.broker(last).users().is_valid(mesh.bob));
     }
     REQUIRE(mesh.until([&] {
         REQUIRE(mesh.nodes_that_accept(mesh.ann) == nodes);
-        REQUIRE(!mesh.broker(0).is_valid(mesh.bob));
+        REQUIRE(!mesh.broker(0).users().is_valid(mesh.bob));
         return mesh.nodes_that_accept(mesh.bob) == 0 && mesh.broker(last).authenticate(numbered_key(mesh.last_key));
     }));
     mesh.pass(10);
     mesh.isolate(last);
     mesh.restart(last);
-    CHECK(mesh.broker(last).is_valid(mesh.ann));
-    CHECK(!mesh.broker(last).is_valid(mesh.bob));
+    CHECK(mesh.broker(last).users().is_valid(mesh.ann));
+    CHECK(!mesh.broker(last).users().is_valid(mesh.bob));
 }
 
 TEST_CASE("an only voter that is restored while its peer is down brings no forgotten user back", "[user_forgetting]") {
@@ -135,12 +135,12 @@ TEST_CASE("an only voter that is restored while its peer is down brings no forgo
     mesh.put_back(0, backup);
     mesh.start(0);
     mesh.pass(5'000);
-    REQUIRE(mesh.broker(0).is_valid(mesh.bob));
+    REQUIRE(mesh.broker(0).users().is_valid(mesh.bob));
     mesh.cut.clear();
     for (int second = 0; second < 15; ++second) {
         mesh.pass(1'000);
         if (!mesh.runs(0)) mesh.start(0);  // it stops once it learns that its disk is an older one
-        REQUIRE(!mesh.broker(1).is_valid(mesh.bob));
+        REQUIRE(!mesh.broker(1).users().is_valid(mesh.bob));
     }
     CHECK(mesh.nodes_that_accept(mesh.bob) == 0);
     CHECK(mesh.nodes_that_accept(mesh.ann) == 2);

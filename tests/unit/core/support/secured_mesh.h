@@ -79,7 +79,7 @@ class SecuredMesh : public MeshShell {
     }
     std::size_t nodes_that_accept(const Principal& user) {
         std::size_t accepting = 0;
-        for (std::size_t i = 0; i < count_; ++i) accepting += runs(i) && broker(i).is_valid(user) ? 1U : 0U;
+        for (std::size_t i = 0; i < count_; ++i) accepting += runs(i) && broker(i).users().is_valid(user) ? 1U : 0U;
         return accepting;
     }
     void isolate(std::size_t at) {

@@ -1,4 +1,4 @@
-#include "node/core/losses/loss_watch.h"
+#include "node/core/health/loss_watch.h"
 
 #include <utility>
 
