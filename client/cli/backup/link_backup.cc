@@ -61,12 +61,11 @@ SealedLink link_to_restore(SealedLink sealed, const Manifest& manifest, const st
 
 void back_up_links(MeshCalls& mesh, Manifest& manifest, Report& report) {
     const Reply exported = mesh.call({}, ExportLinksRequest{});
-    Result<std::vector<SealedLink>> links = exported.status;
-    if (exported.status.ok()) {
-        links = std::get<ExportLinksResponse>(exported.body).links;
-    } else if (is_not_offered(exported.status)) {
-        links = listed_links(mesh, manifest.links.value_or(std::vector<SealedLink>()));
-    }
+    auto links = [&]() -> Result<std::vector<SealedLink>> {
+        if (exported.status.ok()) return std::get<ExportLinksResponse>(exported.body).links;
+        if (!is_not_offered(exported.status)) return exported.status;
+        return listed_links(mesh, manifest.links.value_or(std::vector<SealedLink>()));
+    }();
     if (!links.ok() && links.status().code == ErrorCode::not_authorized)
         return report.advise("the links are not backed up, because this user may not see them");
     if (!links.ok() && is_not_offered(links.status())) return;  // the mesh is too old to have links
