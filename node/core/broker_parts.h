@@ -234,7 +234,7 @@ struct Broker::Parts {
 
     // --- Health ---
     Monitor monitor{context, peers, cluster, members, appender, directory, group_log, integrity, events};
-    LossWatch loss_watch{context, writes, fencing, group_log, monitor, losses};
+    LossWatch loss_watch{context, cluster, writes, fencing, group_log, monitor, losses};
     MemberHealth member_health{options, cluster, notes, balancer};
     PartitionHealth partition_health{options, catalogue, cluster, directory, describer};
     LimitWatch limits{context, cluster, responder, users, appender, topics, group_log, links, key_indexes, events};

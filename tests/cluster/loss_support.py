@@ -17,7 +17,7 @@ def wait_for_loss(node: Node, kind: str) -> dict[str, Any]:
 
 
 def notices(node: Node, kind: str) -> list[str]:
-    return [each["message"] for each in Sedge(node).health().get("notices", []) if each["kind"] == kind]
+    return [each["message"] for each in Sedge(node).health()["problems"] if each["kind"] == kind]
 
 
 def wait_for_reader_notice(node: Node, reader: str) -> None:

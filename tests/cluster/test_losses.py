@@ -37,7 +37,7 @@ def test_a_loss_outlasts_a_crash_and_ends_with_its_acknowledgement(node):
     assert sedge.health()["healthy"]
     sedge.run("topic", "purge", "t")
     assert wait_for_loss(node, "group_gap")["records"] == 3
-    assert node.metric("sedge_lost_records_total") == 23
+    wait_until(lambda: node.metric("sedge_lost_records_total") == 23, "the metric counts both")
 
 
 def test_a_group_that_skips_at_once_has_its_loss(node):

@@ -5,6 +5,7 @@
 #include "node/core/base/health_kinds.h"
 #include "node/core/log/origins/origin_report.h"
 #include "node/core/log/topic/placement.h"
+#include "node/core/log/topic/topic_register.h"
 #include "schema/util/next_multiple.h"
 
 namespace sedge::node {
@@ -31,16 +32,19 @@ void LossWatch::on_tick(Now now) {
     report_groups(now);
 }
 
+// It goes by the registers, since the voters may still be confirming such a topic to the catalogue.
 void LossWatch::report_replaced_disk(Now now) {
-    for (const auto& [name, topic] : catalogue_.topics()) {
-        const auto was_only_here = [&, &description = topic->description](const auto& each) {
-            const PartitionIndex index = each->id.partition;
-            return !has_register(description, index) && keeps(description, index, options_.node_name);
-        };
-        if (std::ranges::none_of(topic->partitions, was_only_here)) continue;
+    for (const auto& [key, chosen] : cluster_.registers().known()) {
+        const auto agreed = is_topic_key(key) ? decode_topic_register(chosen.value) : std::nullopt;
+        if (!agreed || agreed->deleted) continue;
+        const TopicDescription& topic = agreed->topic;
+        bool was_only_here = false;
+        for (PartitionIndex index; index.value < topic.partitions && !was_only_here; ++index.value)
+            was_only_here = !has_register(topic, index) && keeps(topic, index, options_.node_name);
+        if (!was_only_here) continue;
         losses_.report(now, {{.kind = HealthKind("records_lost"),
-                              .subject = name,
-                              .topic = name,
+                              .subject = topic.name,
+                              .topic = topic.name,
                               .reason = "disk_replaced",
                               .message = "node " + options_.node_name +
                                          " had the only copy, and has come back with an empty or an older disk",

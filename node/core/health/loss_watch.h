@@ -19,11 +19,12 @@ namespace sedge::node {
 
 class LossWatch final : public Part {
   public:
-    LossWatch(const CoreContext& context, const WriteQueue& writes, const StartupFencing& fencing,
+    LossWatch(const CoreContext& context, Cluster& cluster, const WriteQueue& writes, const StartupFencing& fencing,
               const GroupLog& groups, const Monitor& monitor, Losses& losses)
         : options_(context.options),
           lifecycle_(context.lifecycle),
           catalogue_(context.catalogue),
+          cluster_(cluster),
           writes_(writes),
           fencing_(fencing),
           groups_(groups),
@@ -46,6 +47,7 @@ class LossWatch final : public Part {
     const BrokerOptions& options_;
     const Lifecycle& lifecycle_;
     const Catalogue& catalogue_;
+    Cluster& cluster_;
     const WriteQueue& writes_;
     const StartupFencing& fencing_;
     const GroupLog& groups_;

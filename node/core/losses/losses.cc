@@ -97,7 +97,11 @@ void Losses::on_tick(Now now) {
     if (waiting_.empty() || now.monotonic_ms < next_store_ms_) return;
     next_store_ms_ = next_multiple(now.monotonic_ms, kLookAtLossesMs);
     const bool has_new_entry = with_waiting(list_).last_id != list_.last_id;
-    if (has_new_entry || (now.monotonic_ms >= repeats_due_ms_ && !writes_.segment().lacks_space())) store(now);
+    // A group's next commit erases the trace of its loss. Each such repeat comes of a write that has moved a log's
+    // start.
+    const auto is_of_group = [](const auto& each) { return each.second.loss.kind == "group_gap"; };
+    const bool is_due = now.monotonic_ms >= repeats_due_ms_ || std::ranges::any_of(waiting_, is_of_group);
+    if (has_new_entry || (is_due && !writes_.segment().lacks_space())) store(now);
 }
 
 void Losses::store(Now now) {

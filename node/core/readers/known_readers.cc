@@ -33,7 +33,10 @@ ReaderHolds::Clearance KnownReaders::clear(Now now, const Topic& topic, const Pa
     if (topic.description.name.starts_with("__")) return {expired};
     if (purpose == Purpose::tombstones && reclaimer_.needs_disk()) return {expired};
     if (!lifecycle_.knows_all_topics() || !cluster_.has_majority(now)) return {{}, cluster_.has_majority(now)};
-    if (cluster_.feature_level() < kFeatureLevel5 || !survey_.may_have_readers(topic)) return {expired};
+    // A low feature level alone does not tell, since a mesh that has just gained its second node has yet to store it.
+    const bool has_old_node = !topic.description.config.automatic &&
+                              cluster_.check_level(kFeatureLevel5, {}).code == ErrorCode::invalid_config;
+    if (has_old_node || !survey_.may_have_readers(topic)) return {expired};
     Hold& hold = holds_[{partition.id, purpose}];
     hold.asked_ms = now.monotonic_ms;
     if (expired <= hold.cleared) return {expired};

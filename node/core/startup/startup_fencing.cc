@@ -93,8 +93,12 @@ bool StartupFencing::may_inherit_partitions() const {
     return !lifecycle_.may_replicate() || stale_ || has_predecessor();
 }
 
+// A newcomer does not take dead nodes into its list of members, but the node that has let it in has named them.
 bool StartupFencing::has_replaced_disk() const {
-    return (stale_ && !stale_->keeps_logs) || (options_.starts == 1 && has_predecessor());
+    const auto had_name = [this](const Member& each) {
+        return each.facts.name == options_.node_name && each.id != options_.node_id;
+    };
+    return (stale_ && !stale_->keeps_logs) || std::ranges::any_of(options_.known_members, had_name);
 }
 
 bool StartupFencing::has_predecessor() const {

@@ -136,7 +136,11 @@ void TopicManager::on_create(Now now, const ConnectionId& from, std::uint64_t co
     const bool is_automatic = request.replicas == kDefaultReplicas
                                   ? is_nodes_own || follows_mesh(request.topic)
                                   : is_nodes_own && request.replicas <= kAutomaticReplicas;
-    if (request.replicas == kDefaultReplicas) request.replicas = default_replicas(is_automatic);
+    // Below feature level 5, only one replica counts as automatic later.
+    const bool gains_copies_later = is_automatic && !is_nodes_own && !mqtt_rules_.stores_in(request.topic) &&
+                                    cluster_.feature_level() < kFeatureLevel5;
+    if (request.replicas == kDefaultReplicas)
+        request.replicas = gains_copies_later ? 1 : default_replicas(is_automatic);
     const bool is_internal = is_internal_topic(request.topic);
     if (is_internal && !from.is_internal()) return responder_.reject(from, correlation_id, internal_topic_error());
     if (catalogue_.find(request.topic) != nullptr)

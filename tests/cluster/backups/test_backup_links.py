@@ -95,7 +95,7 @@ def test_an_open_mesh_leaves_the_key_out(new_node: NewNode, hub: Node, backup: P
         assert "sedge link create up" in wait_stalled(site, "up", "secret_unreadable")["stall"]["message"]
     create_link(site, "up", hub, "--push", "t", "--keep-until-sent", "--rate", "1MB")
     expect(hub, "t", sent + write(site, "t", numbered(5, 10)))
-    assert problems(site) == set()
+    assert problems(site) == {("link_secret_unsealed", "up")}
 
 
 def test_an_invited_site_stays_its_user(new_node: NewNode, keys: Keys, hub: Node, backup: Path, tmp_path: Path) -> None:

@@ -254,8 +254,8 @@ std::string DefaultsRun::unfinished_copies() {
         return std::to_string(nodes_) + " nodes keep " + std::to_string(partition.isr.size()) + " copies";
     const std::pair<std::string, std::string> wanted("min_insync", nodes_ == kAutomaticReplicas ? "2" : "1");
     if (std::ranges::count(topic.config, wanted) == 0) return "min_insync is not " + wanted.second;
-    for (const HealthProblem& each :
-         std::get<ClusterHealthResponse>(world_.ask(site_, ClusterHealthRequest{})).problems) {
+    const auto health = std::get<ClusterHealthResponse>(world_.ask(site_, ClusterHealthRequest{}));
+    for (const HealthProblem& each : health.problems) {
         if (each.kind == "gaining_copies" || each.kind == "replicas_not_in_sync" || each.kind == "one_voter")
             return each.message;
     }

@@ -1,6 +1,7 @@
 // A mesh whose nodes have keys. Requests come from the admin unless a test names another principal.
 #pragma once
 
+#include "node/core/access/user_directory.h"
 #include "schema/z85.h"
 #include "tests/unit/core/support/mesh_shell.h"
 
