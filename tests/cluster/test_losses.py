@@ -100,3 +100,15 @@ def test_a_swapped_box_is_a_loss_only_if_it_had_the_only_copy(new_node, replicas
         wait_until(lambda: sedge.health()["healthy"], "the mesh is healthy")
         assert len(sedge.lines("consume", "t", "-e")) == 30
         assert losses(mesh.nodes[0]) == []
+
+
+def test_a_deleted_topic_is_a_loss_of_the_groups_that_had_not_finished(node):
+    sedge = Sedge(node)
+    write(node, "t", numbered(0, 5))
+    sedge.run("consume", "t", "-g", "finished", "-e")
+    sedge.run("consume", "t", "-g", "late", "-n", "1")
+    sedge.run("topic", "delete", "t")
+    wait_for_loss(node, "group_gap")
+    assert [(each["reader"], each["records"], each["reason"]) for each in losses(node)] == [
+        ("group 'late'", 4, "deleted")
+    ]

@@ -5,7 +5,7 @@ import os
 import pytest
 
 from harness import Sedge, wait_until
-from link_support import create_link, expect, numbered, values_of, wait_caught_up, write
+from link_support import create_link, expect, numbered, values_of, wait_caught_up, wait_stalled, write
 from loss_support import SHORT_RETENTION, log_start, losses, wait_for_loss, wait_for_reader_notice
 from mqtt_support import mosquitto, with_mqtt
 
@@ -101,3 +101,23 @@ def test_a_put_is_refused_if_its_value_would_expire(node):
     for name, setting in (("compacted", "cleanup=compact"), ("short", "retention=7d")):
         sedge.run("topic", "create", name, "-c", setting)
         sedge.run("kv", "put", name, "limit", "70")
+
+
+def test_a_new_topic_waits_for_a_group_whose_pattern_matches_it(site):
+    sedge = Sedge(site)
+    write(site, "oslo.first", numbered(0, 1))
+    sedge.run("consume", "oslo.*", "-g", "office", "-e")
+    write(site.restart(), "oslo.later", [b"new"])
+    wait_for_reader_notice(site, "group 'office'")
+    assert sedge.lines("consume", "oslo.*", "-g", "office", "-e") == ["new"]
+
+
+def test_a_link_stalls_at_a_target_that_would_delete_last_values(node, new_node):
+    hub = new_node("hub").start()
+    Sedge(hub).run("topic", "create", "settings")
+    Sedge(node).run("topic", "create", "settings", "-c", "cleanup=compact")
+    Sedge(node).run("kv", "put", "settings", "limit", "70")
+    create_link(node, "up", hub, "--push", "settings")
+    assert "cleanup=compact" in wait_stalled(node, "up", "target_expires")["stall"]["message"]
+    Sedge(hub).run("topic", "alter", "settings", "cleanup=compact")
+    expect(hub, "settings", [b"70"])

@@ -4,6 +4,13 @@
 
 namespace sedge::node {
 
+void CommitWatch::before_commit(std::string_view group, const PartitionId& partition) const {
+    const auto& committed = store_.group(group).committed;
+    const auto position = committed.find(partition);
+    if (listener_ != nullptr && position != committed.end())
+        listener_->on_group_moves(group, partition, position->second.next);
+}
+
 std::string CommitWatch::on_commit(std::uint64_t now_ms, std::string_view group, std::span<const GroupOffset> offsets) {
     if (listener_ == nullptr) return {};
     std::string warning;

@@ -25,6 +25,7 @@ class CommitWatch {
     // Without a listener it never warns.
     CommitWatch(const GroupStore& store, GroupListener* listener) : store_(store), listener_(listener) {}
 
+    void before_commit(std::string_view group, const PartitionId& partition) const;
     // Call it after the offsets were applied. Returns the warning for the response, or an empty string.
     std::string on_commit(std::uint64_t now_ms, std::string_view group, std::span<const GroupOffset> offsets);
     void on_tick(std::uint64_t now_ms);

@@ -83,6 +83,8 @@ struct ConsumerGroup {
     // How many partitions each topic had when the group began to read it. All records of a partition that was added
     // later are new to the group, so it starts there at offset 0, even if its members would start at the end.
     PartitionCounts first_partitions;
+    // The first few that its members have subscribed to last. Retention keeps the records of a new topic that matches one.
+    std::set<std::string> patterns{};
     std::map<PartitionId, std::string> metadata{};  // of the committed offsets that have some
     std::size_t metadata_bytes = 0;
     // At most one of `members` and `classic` has members. While the group is native, `classic` keeps only its generation.

@@ -19,6 +19,8 @@ class GroupListener {
   public:
     // nullopt if this node has no recent knowledge of the partition.
     virtual std::optional<KnownLogEnd> log_end(const PartitionId& partition) const = 0;
+    // A commit is about to replace the offset `next`.
+    virtual void on_group_moves(std::string_view group, const PartitionId& partition, Offset next) = 0;
     virtual void on_commit_beyond_end(std::string_view group, std::string_view warning) = 0;
     virtual void on_group_expired(std::string_view group, std::uint64_t idle_ms) = 0;
     // See LimitListener::on_rejection().

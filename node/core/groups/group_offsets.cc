@@ -210,6 +210,7 @@ Status GroupOffsets::store_commit(std::uint64_t now_ms, const GroupAsker& from, 
     if (!changes.offsets.empty() || store_.group(request.group).idle_ms > 0) {
         Buffer value = changes.encode();
         if (value.size() > room.record_bytes) return room.refusal;
+        for (const auto& [id, offset] : changes.offsets) watch_.before_commit(request.group, id);
         store_.store(request.group, std::move(value));
     }
     store_.set_active(request.group, true);

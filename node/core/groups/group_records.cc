@@ -202,10 +202,18 @@ void note_assigned_topics(ConsumerGroup& group) {
     if (group.members.count_kafka_members() == 0) group.first_partitions.merge(assigned);  // those choose their start by themselves
 }
 
+void note_pattern(ConsumerGroup& group, std::string_view text) {
+    constexpr std::size_t kMaxKeptPatterns = 8;
+    if (text.find('*') != std::string_view::npos && group.patterns.size() < kMaxKeptPatterns) group.patterns.emplace(text);
+}
+
 void set_members(ConsumerGroup& group, GroupMembers members) {
     group.members = std::move(members);
     note_assigned_topics(group);
     if (group.members.by_id.empty()) return;
+    group.patterns.clear();
+    for (const auto& [id, member] : group.members.by_id)
+        for (const std::string& text : member.topics) note_pattern(group, text);
     group.classic = {.protocol_type = {}, .generation = group.classic.generation};
     group.classic_bytes = 0;
 }
@@ -215,6 +223,7 @@ void set_classic(ConsumerGroup& group, ClassicGroup classic, std::size_t bytes) 
     group.classic_bytes = group.classic.exists() ? bytes : 0;
     if (!group.classic.exists()) return;
     group.members = {};
+    group.patterns.clear();
     group.first_partitions.clear();  // Kafka's clients choose by themselves where they start in a new partition
 }
 
@@ -228,10 +237,10 @@ MsgpackWriter begin_record(Buffer& out, Kind kind) {
 
 }  // namespace
 
-Buffer encode_members_record(const GroupMembers& members) {
+Buffer encode_members_record(const GroupMembers& members, const std::set<std::string>& patterns) {
     Buffer out;
     MsgpackWriter writer(out);
-    writer.array(3);
+    writer.array(patterns.empty() ? 3 : 4);
     writer.uint(static_cast<std::uint64_t>(Kind::members));
     writer.uint(members.epoch);
     writer.array(static_cast<std::uint32_t>(members.by_id.size()));
@@ -253,6 +262,8 @@ Buffer encode_members_record(const GroupMembers& members) {
         if (fields >= kOwnedMemberFields) writer.uint(member.owner);
         if (member.kafka) write_kafka_member(writer, member, *member.kafka);
     }
+    if (!patterns.empty()) writer.array(static_cast<std::uint32_t>(patterns.size()));
+    for (const std::string& pattern : patterns) writer.str(pattern);
     return out;
 }
 
@@ -340,6 +351,11 @@ bool apply_group_record(ConsumerGroups& groups, std::string_view name, ByteView 
             auto members = *fields >= 3 ? read_members(reader) : std::nullopt;
             if (!members) return false;
             set_members(group_of(), std::move(*members));
+            for (std::uint32_t left = *fields >= 4 ? reader.array().value_or(0) : 0; left > 0; --left) {
+                const auto pattern = reader.str();
+                if (!pattern) break;
+                note_pattern(group_of(), *pattern);
+            }
             break;
         }
         case Kind::offsets: {

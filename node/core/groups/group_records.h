@@ -17,7 +17,8 @@ namespace sedge::node {
 using ConsumerGroups = std::map<std::string, ConsumerGroup, std::less<>>;
 
 // Replaces all that was known of the members.
-Buffer encode_members_record(const GroupMembers& members);
+// `patterns`: of a group that has no members.
+Buffer encode_members_record(const GroupMembers& members, const std::set<std::string>& patterns = {});
 // The record's size once its epochs have grown.
 std::size_t largest_members_record(GroupMembers members);
 struct StoredOffset {

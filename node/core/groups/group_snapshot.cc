@@ -37,8 +37,9 @@ Buffer next_snapshot_part(const GroupStore& store, const ConsumerGroup& group, G
             if (!value.empty()) return value;
             cursor.part = Part::classic;
             // Kafka's consumers return under their old ids, so the epochs must go on rising after the last has left.
-            const bool has_only_epoch = group.members.by_id.empty() && group.members.epoch != 0;
-            return has_only_epoch ? encode_members_record(group.members) : Buffer();
+            const bool has_had_members =
+                group.members.by_id.empty() && (group.members.epoch != 0 || !group.patterns.empty());
+            return has_had_members ? encode_members_record(group.members, group.patterns) : Buffer();
         }
         case Part::classic:
             cursor.part = Part::idle;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "node/core/access/consumer_protocol.h"
+#include "schema/topics/topic_pattern.h"
 #include "schema/util/printable.h"
 
 namespace sedge::node {
@@ -79,8 +80,10 @@ SlowestGroupsResponse slowest_groups(const GroupStore& store, TopicPartitions to
                 response.partitions[index.value] = {index, std::string(name), next};
         }
     };
+    const std::string topic_name = store.topic_name({topic.topic, {}});
+    const auto matches = [&topic_name](const std::string& each) { return subscription_matches(each, topic_name); };
     for (const auto& [name, group] : store.groups()) {
-        if (group.has_commits_in(topic.topic)) add(name, group);
+        if (group.has_commits_in(topic.topic) || std::ranges::any_of(group.patterns, matches)) add(name, group);
     }
     for (const std::string_view name : expected) add(name, store.group(name));
     return response;

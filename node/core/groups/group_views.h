@@ -6,7 +6,8 @@
 namespace sedge::node {
 
 ListGroupsResponse list_groups(const GroupStore& store);
-// A group that has committed an offset in a topic needs all of that topic's other partitions.
+// A group that has committed an offset in a topic, or whose pattern matches it, needs all of that topic's other
+// partitions.
 SlowestGroupsResponse slowest_groups(const GroupStore& store, TopicPartitions topic,
                                      const std::vector<std::string_view>& expected);
 DescribeGroupResponse describe_group(const GroupStore& store, const ConsumerGroup& group);

@@ -16,6 +16,7 @@ constexpr std::uint64_t kLookForLossesMs = 1'000;
 }  // namespace
 
 void LossWatch::on_tick(Now now) {
+    for (LossReport& each : monitor_.take_erased_gaps()) losses_.report(now, std::move(each));
     if (!lifecycle_.knows_all_topics()) return;
     if (!std::exchange(has_checked_disk_, true) && fencing_.has_replaced_disk()) report_replaced_disk(now);
     if (std::exchange(seen_start_moves_, monitor_.start_moves()) != monitor_.start_moves()) report_groups(now);
@@ -67,7 +68,6 @@ void LossWatch::report_given_up(Now now, const Topic& topic, const Partition& pa
     }
 }
 
-// The position of a link that pulls is noted late, so that link finds its gaps itself.
 void LossWatch::report_groups(Now now) {
     const GroupCoordinator* coordinator = groups_.loaded_coordinator();
     if (coordinator == nullptr) return seen_starts_.reset();
@@ -77,22 +77,8 @@ void LossWatch::report_groups(Now now) {
     }
     if (std::exchange(seen_starts_, starts) == starts) return;
     for (const auto& [group, state] : coordinator->groups()) {
-        if (group.starts_with(kPullGroupPrefix)) continue;
         for (const auto& [id, position] : state.committed) {
-            const Topic* topic = catalogue_.find(id.topic);
-            if (topic == nullptr || id.partition.value >= topic->partitions.size()) continue;
-            const Offset start = monitor_.known_start(*topic, *topic->partitions[id.partition.value]);
-            if (start <= position.next) continue;
-            losses_.report(now, {{.kind = HealthKind("group_gap"),
-                                  .subject = topic->description.name,
-                                  .topic = topic->description.name,
-                                  .reader = "group '" + group + "'",
-                                  .reason = "removed",
-                                  .message = "retention, a purge or a full disk has removed them before the group had "
-                                             "read them. If nobody uses that group, `sedge group delete` it"},
-                                 loss_source(group + '\0' + to_string(id.topic), {id.partition.value}),
-                                 position.next.value,
-                                 start.value});
+            if (auto gap = monitor_.gap_of(group, id, position.next)) losses_.report(now, std::move(*gap));
         }
     }
     if (losses_.is_full()) seen_starts_.reset();

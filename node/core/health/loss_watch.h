@@ -20,7 +20,7 @@ namespace sedge::node {
 class LossWatch final : public Part {
   public:
     LossWatch(const CoreContext& context, Cluster& cluster, const WriteQueue& writes, const StartupFencing& fencing,
-              const GroupLog& groups, const Monitor& monitor, Losses& losses)
+              const GroupLog& groups, Monitor& monitor, Losses& losses)
         : options_(context.options),
           lifecycle_(context.lifecycle),
           catalogue_(context.catalogue),
@@ -34,6 +34,7 @@ class LossWatch final : public Part {
     // It looks whenever another part is due, after writes, and at once when a log's start has moved.
     void on_tick(Now now) override;
     std::uint64_t next_tick_ms() const override {
+        if (monitor_.has_erased_gaps()) return 0;
         if (!lifecycle_.knows_all_topics()) return UINT64_MAX;
         if (monitor_.start_moves() != seen_start_moves_) return 0;
         return writes_.batch_number() == seen_batch_ ? UINT64_MAX : next_look_ms_;
@@ -51,7 +52,7 @@ class LossWatch final : public Part {
     const WriteQueue& writes_;
     const StartupFencing& fencing_;
     const GroupLog& groups_;
-    const Monitor& monitor_;
+    Monitor& monitor_;
     Losses& losses_;
 
     std::uint64_t next_look_ms_ = 0, seen_batch_ = 0, seen_start_moves_ = 0;

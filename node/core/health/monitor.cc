@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "node/core/base/feature_level.h"
+#include "node/core/base/health_kinds.h"
 #include "node/core/base/random.h"
 #include "node/core/health/topic_metrics.h"
 #include "schema/util/next_multiple.h"
@@ -17,6 +18,23 @@ constexpr std::uint64_t kLogEndsSeed = 0x656e6473;
 constexpr std::uint64_t kNewTopicMs = 5'000, kNewTopicMsPerPartition = 5;
 // A client could otherwise fill the log with its commits.
 constexpr std::uint64_t kCommitWarningIntervalMs = 10'000;
+
+// The position of a link that pulls is noted late, so that link finds its gaps itself.
+std::optional<LossReport> group_gap(std::string_view group, const Topic& topic, PartitionIndex partition, Offset next,
+                                    Offset start) {
+    if (start <= next || group.starts_with(kPullGroupPrefix)) return std::nullopt;
+    const std::string name(group);
+    return LossReport{{.kind = HealthKind("group_gap"),
+                       .subject = topic.description.name,
+                       .topic = topic.description.name,
+                       .reader = "group '" + name + "'",
+                       .reason = "removed",
+                       .message = "retention, a purge or a full disk has removed them before the group had "
+                                  "read them. If nobody uses that group, `sedge group delete` it"},
+                      loss_source(name + '\0' + to_string(topic.description.id), {partition.value}),
+                      next.value,
+                      start.value};
+}
 
 }  // namespace
 
@@ -105,6 +123,17 @@ Offset Monitor::known_start(const Topic& topic, const Partition& partition) cons
     return directory_.leads_here(topic, partition.id.partition) ? partition.start : log_ends_.heard_start(partition.id);
 }
 
+std::optional<LossReport> Monitor::gap_of(std::string_view group, const PartitionId& id, Offset next) const {
+    const Partition* partition = catalogue_.find(id);
+    if (partition == nullptr) return std::nullopt;
+    const Topic& topic = *catalogue_.find(id.topic);
+    return group_gap(group, topic, id.partition, next, known_start(topic, *partition));
+}
+
+void Monitor::on_group_moves(std::string_view group, const PartitionId& partition, Offset next) {
+    if (auto gap = gap_of(group, partition, next)) erased_gaps_.push_back(std::move(*gap));
+}
+
 std::optional<NodeId> Monitor::witness_node() const {
     const Topic* topic = catalogue_.find(kGroupsTopic);
     return topic == nullptr ? std::nullopt : directory_.leader_of(*topic, PartitionIndex{0});
@@ -159,6 +188,21 @@ void Monitor::on_topic_created(Now now, Topic& topic) {
 void Monitor::on_topic_deleted(Topic& topic) {
     events_.on_topic_deleted(topic.description);
     has_groups_topic_ = has_groups_topic_ && topic.description.name != kGroupsTopic;
+    if (const GroupCoordinator* coordinator = groups_.loaded_coordinator()) {
+        for (const auto& [group, state] : coordinator->groups()) {
+            if (!state.has_commits_in(topic.description.id)) continue;
+            for (const auto& partition : topic.partitions) {
+                const auto position = state.committed.find(partition->id);
+                const auto end = log_ends_.find(topic, *partition);
+                if (position == state.committed.end() || !end) continue;
+                auto gap = group_gap(group, topic, partition->id.partition, position->second.next, end->high_watermark);
+                if (!gap) continue;
+                gap->loss.reason = "deleted";
+                gap->loss.message = "the topic was deleted before the group had read them";
+                erased_gaps_.push_back(std::move(*gap));
+            }
+        }
+    }
     log_ends_.forget(topic.description.id);
 }
 

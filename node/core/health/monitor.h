@@ -16,6 +16,7 @@
 #include "node/core/health/log_integrity.h"
 #include "node/core/replication/election/end_witness.h"
 #include "node/core/topics/topic_listener.h"
+#include "schema/util/loss_report.h"
 
 namespace sedge::node {
 
@@ -48,6 +49,11 @@ class Monitor final : public TopicListener,
     Offset known_start(const Topic& topic, const Partition& partition) const;
     // Rises whenever one of those may have moved.
     std::uint64_t start_moves() const { return appender_.start_moves() + log_ends_.heard_start_moves(); }
+    // The records that a group has missed, if the log's start has passed its offset `next`.
+    std::optional<LossReport> gap_of(std::string_view group, const PartitionId& id, Offset next) const;
+    // The gaps whose trace a commit or the deletion of a topic has erased.
+    bool has_erased_gaps() const { return !erased_gaps_.empty(); }
+    std::vector<LossReport> take_erased_gaps() { return std::exchange(erased_gaps_, {}); }
     // Adds nothing unless this node coordinates the groups.
     void add_lag_metrics(std::vector<Metric>& out) const;
 
@@ -55,6 +61,7 @@ class Monitor final : public TopicListener,
     void check_producer_limit();
     void track_group_lag(Now now, bool is_urgent);
     std::optional<KnownLogEnd> log_end(const PartitionId& id) const override;
+    void on_group_moves(std::string_view group, const PartitionId& partition, Offset next) override;
     void on_commit_beyond_end(std::string_view group, std::string_view warning) override;
     void on_group_expired(std::string_view group, std::uint64_t idle_ms) override;
     void on_rejection(LimitId limit, std::string_view message) override { events_.on_rejection(limit, message); }
@@ -71,6 +78,7 @@ class Monitor final : public TopicListener,
     EventLog& events_;
 
     LogEnds log_ends_;
+    std::vector<LossReport> erased_gaps_;
     std::uint64_t next_check_ms_ = 0;
     std::uint64_t reported_start_moves_ = 0;
     std::uint64_t next_commit_warning_ms_ = 0;

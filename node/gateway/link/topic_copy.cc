@@ -19,6 +19,12 @@ bool repeats_template(const LinkRoute& route, const std::string& source) {
            source.find(name.substr(name.rfind('*') + 1)) != std::string::npos;
 }
 
+bool deletes_by_default(const TopicInfo& topic) {
+    const auto automatic = parse_automatic(listed_setting(topic, kAutomatic));
+    return automatic && automatic->retention && listed_setting(topic, "cleanup") != "compact" &&
+           listed_setting(topic, "retention") != "-1";
+}
+
 }  // namespace
 
 TopicCopy::TopicCopy(const LinkRoute& route, const ListedTopic& source, std::uint32_t older_partitions)
@@ -220,6 +226,15 @@ void TopicCopy::on_target(const TopicInfo& target) {
     const std::uint64_t limit = max_batch_bytes_of(target);
     if (std::exchange(pair_->max_batch_bytes, limit) != limit) pair_->is_limit_too_low = false;
     pair_->is_target_in_doubt = false;
+    const std::pair<std::string, std::string> only_compacts("cleanup", "compact");
+    if (std::ranges::count(config_, only_compacts) != 0 && deletes_by_default(target)) {
+        pair_->target_partitions = 0;
+        return pairing_trouble_.on_stall(
+            paired_ms_, "target_expires",
+            "'" + pair_->source + "' keeps each key's last value, but the default retention of '" + pair_->target +
+                "' in " + name_of(route_.receiver.side) + " would delete it. Run there: sedge topic alter " +
+                pair_->target + " cleanup=compact. Or give that topic a retention of its own");
+    }
     if (does_target_fit_ || count == pair_->source_partitions) return adopt_target(count);
     find_earlier_copy(0, count);
 }

@@ -136,7 +136,9 @@ void DefaultsRun::work() {
             position_ = each.offset + 1;
         }
     } else if (std::get<ErrorResponse>(*response).status.code == ErrorCode::offset_out_of_range) {
-        position_ = std::max(position_, describe().partitions.at(0).start);
+        const Offset start = describe().partitions.at(0).start;
+        time_.note("the workers skip from " + std::to_string(position_.value) + " to " + std::to_string(start.value));
+        position_ = std::max(position_, start);
         time_.mark("groups that skip");
     }
     world_.ask(site_, CommitOffsetsRequest{.group = kWorkers, .member = {}, .offsets = {{kJobs, {}, position_}}});
@@ -224,9 +226,9 @@ void DefaultsRun::set_used_percent(std::uint64_t percent) {
 }
 
 void DefaultsRun::fill_disks() {
-    time_.note("the disks fill up");
-    time_.mark("disks that are needed");
     const bool is_full = random_.one_in(3);
+    time_.note(is_full ? "the disks are full" : "the disks fill up");
+    time_.mark("disks that are needed");
     const auto set_full = [this](bool value) {
         for (std::size_t i = 0; i < site_.size(); ++i) site_.node(i).set_full(time_.clock.now(), value);
     };

@@ -22,6 +22,7 @@ GroupHeartbeatRequest as_instance(std::string_view instance, GroupHeartbeatReque
 
 struct FakeMonitor final : GroupListener {
     std::optional<KnownLogEnd> log_end(const PartitionId& /*partition*/) const override { return end; }
+    void on_group_moves(std::string_view /*group*/, const PartitionId& /*partition*/, Offset /*next*/) override {}
     void on_commit_beyond_end(std::string_view /*group*/, std::string_view /*warning*/) override { ++warnings; }
     void on_group_expired(std::string_view /*group*/, std::uint64_t /*idle_ms*/) override { ++expired; }
     void on_rejection(LimitId /*limit*/, std::string_view /*message*/) override {}
