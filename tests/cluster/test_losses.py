@@ -6,6 +6,7 @@ from harness import Client, Mesh, Sedge, wait_until
 from http_client import Api
 from link_support import create_link, numbered, wait_caught_up, write
 from loss_support import losses, wait_for_loss
+from mqtt_support import mosquitto, with_mqtt
 
 
 def lose_records(node, count, group="billing"):
@@ -97,7 +98,8 @@ def test_a_swapped_box_is_a_loss_only_if_it_had_the_only_copy(new_node, replicas
     if replicas == "1":
         assert wait_for_loss(mesh.nodes[0], "records_lost")["reason"] == "disk_replaced"
     else:
-        wait_until(lambda: sedge.health()["healthy"], "the mesh is healthy")
+        for partition in range(3):
+            mesh.wait_in_sync("t", 3, partition)
         assert len(sedge.lines("consume", "t", "-e")) == 30
         assert losses(mesh.nodes[0]) == []
 
@@ -112,3 +114,20 @@ def test_a_deleted_topic_is_a_loss_of_the_groups_that_had_not_finished(node):
     assert [(each["reader"], each["records"], each["reason"]) for each in losses(node)] == [
         ("group 'late'", 4, "deleted")
     ]
+
+
+def test_the_loss_of_a_device_is_listed_while_it_is_away(new_node):
+    node = with_mqtt(new_node()).start()
+    mosquitto("sub", node, "-i", "valve", "-c", "-q", "1", "-t", "valve/#", "-E")
+    wait_until(lambda: "absent" in str(Sedge(node).json("mqtt", "client", "list")), "the device is away")
+    mosquitto("pub", node, "-q", "1", "-t", "valve/set", "-m", "open")
+    Sedge(node).run("topic", "purge", "mqtt")
+    assert wait_for_loss(node, "mqtt_gap")["reader"] == "MQTT client 'valve'"
+
+
+def test_a_message_of_qos_0_that_is_too_large_is_a_loss(new_node):
+    node = with_mqtt(new_node()).start()
+    Sedge(node).run("topic", "create", "small", "-c", "max_batch_bytes=2KB")
+    Sedge(node).run("mqtt", "rule", "add", "camera/#", "small")
+    mosquitto("pub", node, "-t", "camera/1", "-s", stdin=bytes(5_000))
+    assert wait_for_loss(node, "mqtt_gap")["reason"] == "too_large"

@@ -121,3 +121,27 @@ def test_a_link_stalls_at_a_target_that_would_delete_last_values(node, new_node)
     assert "cleanup=compact" in wait_stalled(node, "up", "target_expires")["stall"]["message"]
     Sedge(hub).run("topic", "alter", "settings", "cleanup=compact")
     expect(hub, "settings", [b"70"])
+
+
+def test_a_new_topic_waits_for_a_link_that_pulls_its_pattern(site, new_node):
+    hub = new_node("hub").start()
+    write(site, "cmd.first", numbered(0, 1))
+    create_link(hub, "line", site, "--pull", "cmd.*")
+    wait_until(lambda: b"/line" in Sedge(site).run("group", "list").stdout, "the source knows the link")
+    hub.stop()
+    values = write(site, "cmd.later", numbered(0, 3))
+    wait_until(lambda: "cmd.later" in str(Sedge(site).health()), "the records wait")
+    expect(hub.start(), "cmd.later", values)
+
+
+def test_a_sleeping_device_keeps_and_loses_only_its_own_messages(new_node):
+    node = with_mqtt(new_node(options=SHORT_RETENTION)).start()
+    valve = ["-i", "valve", "-c", "-q", "1", "-t", "valve/#"]
+    mosquitto("sub", node, *valve, "-E")
+    Sedge(node).run("produce", "mqtt", "-K", ":", stdin=b"boiler:71\n" * 10_000)
+    wait_until(lambda: log_start(node, "mqtt") == 10_000, "the records of others expire")
+    mosquitto("pub", node, "-q", "1", "-t", "valve/set", "-m", "open")
+    wait_for_reader_notice(node, "MQTT client 'valve'")
+    assert mosquitto("sub", node, *valve, "-C", "1") == "open\n"
+    wait_until(lambda: log_start(node, "mqtt") == 10_001, "its own expires")
+    assert losses(node) == []

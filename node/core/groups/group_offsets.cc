@@ -179,6 +179,23 @@ Status GroupOffsets::commit(std::uint64_t now_ms, const GroupAsker& from, const 
         CommitOffsetsRequest rest = request;
         if (drop_offsets_of_deleted_topics(store_, *member, rest.offsets)) return commit(now_ms, from, rest);
     }
+    // A link that pulls has no member to subscribe, so it names its patterns among its offsets.
+    const auto is_pattern = [](const GroupOffset& each) { return each.topic.find('*') != std::string_view::npos; };
+    if (request.group.starts_with(kPullGroupPrefix) && std::ranges::any_of(request.offsets, is_pattern)) {
+        std::set<std::string> patterns;
+        for (const GroupOffset& each : request.offsets) {
+            if (is_pattern(each) && check_subscription(each.topic).ok() && patterns.size() < kMaxKeptPatterns)
+                patterns.emplace(each.topic);
+        }
+        CommitOffsetsRequest rest = request;
+        std::erase_if(rest.offsets, is_pattern);
+        if (!store_.room().has_all()) return store_.room().refusal;
+        Status status = commit(now_ms, from, rest);
+        const ConsumerGroup& group = store_.group(request.group);
+        if (status.ok() && !group.committed.empty() && !patterns.empty() && group.patterns != patterns)
+            store_.store(request.group, encode_members_record(group.members, patterns));
+        return status;
+    }
     if (Status status = check_commit(request); !status.ok()) return status;
     const auto deletes = [&](const GroupOffset& each) {
         return request.is_classic && each.offset == kNoCommittedOffset;

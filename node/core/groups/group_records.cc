@@ -203,7 +203,6 @@ void note_assigned_topics(ConsumerGroup& group) {
 }
 
 void note_pattern(ConsumerGroup& group, std::string_view text) {
-    constexpr std::size_t kMaxKeptPatterns = 8;
     if (text.find('*') != std::string_view::npos && group.patterns.size() < kMaxKeptPatterns) group.patterns.emplace(text);
 }
 
@@ -351,6 +350,7 @@ bool apply_group_record(ConsumerGroups& groups, std::string_view name, ByteView 
             auto members = *fields >= 3 ? read_members(reader) : std::nullopt;
             if (!members) return false;
             set_members(group_of(), std::move(*members));
+            if (*fields >= 4) group_of().patterns.clear();
             for (std::uint32_t left = *fields >= 4 ? reader.array().value_or(0) : 0; left > 0; --left) {
                 const auto pattern = reader.str();
                 if (!pattern) break;

@@ -17,6 +17,7 @@ namespace sedge::node {
 using ConsumerGroups = std::map<std::string, ConsumerGroup, std::less<>>;
 
 // Replaces all that was known of the members.
+inline constexpr std::size_t kMaxKeptPatterns = 8;
 // `patterns`: of a group that has no members.
 Buffer encode_members_record(const GroupMembers& members, const std::set<std::string>& patterns = {});
 // The record's size once its epochs have grown.

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "node/core/base/health_kinds.h"
+#include "schema/topics/mqtt_topics.h"
 #include "schema/util/printable.h"
 
 namespace sedge::node {
@@ -15,6 +16,7 @@ constexpr std::uint64_t kMostChecksPerPause = 30;
 constexpr std::uint64_t kUrgentPauseMs = 1'000;
 // A hold that nobody has asked for in so many checks has ended, or its partition has another leader.
 constexpr std::uint64_t kChecksUntilEnded = 3;
+constexpr std::uint64_t kRemovedPauseMs = 1'000;
 constexpr std::size_t kMaxReaderNotices = 20;
 
 }  // namespace
@@ -47,20 +49,64 @@ ReaderHolds::Clearance KnownReaders::clear(Now now, const Topic& topic, const Pa
     return {hold.cleared, hold.wanted || hold.surveyed};
 }
 
+void KnownReaders::note_starts(bool finds_removed) {
+    seen_start_moves_ = appender_.start_moves();
+    std::erase_if(starts_, [this](const auto& each) { return catalogue_.find(each.first) == nullptr; });
+    for (const auto& [name, topic] : catalogue_.topics()) {
+        if (name.starts_with("__") || topic->description.config.compacts) continue;
+        for (const auto& partition : topic->partitions) {
+            if (partition->start == Offset{}) continue;
+            Offset from = std::exchange(starts_[partition->id], partition->start);
+            if (const auto hold = holds_.find({partition->id, Purpose::retention}); hold != holds_.end())
+                from = std::max(from, hold->second.cleared);
+            if (finds_removed && from < partition->start &&
+                describer_.placement(*topic, *partition).leader == options_.node_name)
+                removed_.try_emplace(partition->id, OffsetSpan{from, {}}).first->second.to = partition->start;
+        }
+    }
+}
+
+std::uint64_t KnownReaders::next_tick_ms() const {
+    if (seen_start_moves_ != appender_.start_moves()) return 0;
+    if (survey_.is_running()) return UINT64_MAX;
+    return has_wishes_ ? 0 : removed_.empty() ? UINT64_MAX : next_removed_ms_;
+}
+
 void KnownReaders::on_tick(Now now) {
-    if (next_tick_ms() != 0) return;
+    if (seen_start_moves_ != appender_.start_moves()) note_starts(catalogue_.find(kMqttSessionsTopic) != nullptr);
+    if (now.monotonic_ms >= next_tick_ms()) begin_survey(now);
+}
+
+void KnownReaders::begin_survey(Now now) {
     has_wishes_ = false;
-    std::erase_if(holds_, [this](const auto& each) { return catalogue_.find(each.first.first.topic) == nullptr; });
+    std::erase_if(holds_, [this](const auto& each) { return catalogue_.find(each.first.first) == nullptr; });
+    std::erase_if(removed_, [this](const auto& each) { return catalogue_.find(each.first) == nullptr; });
     ReaderSurvey::Findings topics;
+    const auto readers_of = [&](TopicId id) -> SlowestReaders& {
+        const auto known = topics.find(id);
+        return known != topics.end() ? known->second
+                                     : topics.emplace(id, describer_.details(*catalogue_.find(id), true)).first->second;
+    };
     for (auto& [key, hold] : holds_) {
         hold.surveyed = std::exchange(hold.wanted, std::nullopt);
-        if (hold.surveyed) topics.try_emplace(key.first.topic, catalogue_.find(key.first.topic)->description);
+        if (!hold.surveyed) continue;
+        const Offset from = std::max(hold.cleared, catalogue_.find(key.first)->start);
+        readers_of(key.first.topic).on_expired(key.first.partition, {from, *hold.surveyed});
     }
+    surveyed_removed_ = std::exchange(removed_, {});
+    for (const auto& [id, records] : surveyed_removed_) readers_of(id.topic).on_removed(id.partition, records);
     survey_.begin(now, std::move(topics),
                   [this](Now later, const ReaderSurvey::Findings& findings) { on_findings(later, findings); });
 }
 
 void KnownReaders::on_findings(Now now, const ReaderSurvey::Findings& findings) {
+    next_removed_ms_ = now.monotonic_ms + kRemovedPauseMs;
+    for (const auto& [id, records] : std::exchange(surveyed_removed_, {})) {
+        if (!findings.at(id.topic).is_complete()) removed_.try_emplace(id, records).first->second.from = records.from;
+    }
+    for (const auto& [id, readers] : findings) {
+        for (const LossReport& each : readers.gaps()) losses_.report(now, each);
+    }
     for (auto& [key, hold] : holds_) {
         const std::optional<Offset> expired = std::exchange(hold.surveyed, std::nullopt);
         if (!expired) continue;

@@ -29,7 +29,7 @@ void PullPositionsService::on_request(const ConnectionId& from, std::uint64_t co
     if (!group.ok()) return responder_.reject(from, correlation_id, group.status());
     CommitOffsetsRequest commit{.group = *group, .member = {}, .offsets = {}, .is_classic = true};
     for (const GroupOffset& each : request.offsets) {
-        if (catalogue_.find(each.topic) != nullptr &&
+        if ((catalogue_.find(each.topic) != nullptr || each.topic.find('*') != std::string_view::npos) &&
             users_.allows(from.principal, Operation::read, ResourceKind::topic, each.topic))
             commit.offsets.push_back({each.topic, each.partition, each.offset});
     }

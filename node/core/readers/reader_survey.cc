@@ -42,9 +42,11 @@ void ReaderSurvey::begin(Now now, Findings topics, Done done) {
     findings_ = std::move(topics);
     done_ = std::move(done);
     awaited_ = 1;
-    for (auto& [id, readers] : findings_) ask_groups(readers);
+    for (auto& [id, readers] : findings_) {
+        if (!readers.expired().empty()) ask_groups(readers);
+    }
     for (const StoredLink& each : links_.all()) ask_link(each.definition);
-    if (catalogue_.find(kMqttSessionsTopic) != nullptr) read_sessions(survey_page({}));
+    if (catalogue_.find(kMqttSessionsTopic) != nullptr) next_client_.emplace();
     end_step(now);
 }
 
@@ -58,6 +60,7 @@ void ReaderSurvey::ask(const RequestBody& request, OwnRequests::Handler handler)
 }
 
 void ReaderSurvey::end_step(Now now) {
+    if (awaited_ == 1 && next_client_) read_sessions(survey_page(*std::exchange(next_client_, std::nullopt)));
     if (--awaited_ == 0) done_(now, std::exchange(findings_, {}));
 }
 
@@ -73,7 +76,7 @@ void ReaderSurvey::ask_groups(SlowestReaders& readers) {
 void ReaderSurvey::ask_link(const LinkDefinition& link) {
     std::vector<SlowestReaders*> pushed;
     for (auto& [id, readers] : findings_) {
-        if (pushes(link, readers.topic())) pushed.push_back(&readers);
+        if (!readers.expired().empty() && pushes(link, readers.topic())) pushed.push_back(&readers);
     }
     if (pushed.empty()) return;
     ask(ListLinksRequest{link.name},
@@ -96,20 +99,33 @@ void ReaderSurvey::read_sessions(const std::shared_ptr<mqtt::ClientPage>& page) 
         }
         if (!*is_at_end) return read_sessions(page);
         add_sessions(*page);
-        if (const auto& next = page->next()) read_sessions(survey_page(*next));
+        next_client_ = page->next();
     });
 }
 
 void ReaderSurvey::add_sessions(const mqtt::ClientPage& page) {
-    const auto add = [this](const std::string& name, const std::string& remedy, const mqtt::StoredSession& session) {
-        for (auto& [id, readers] : findings_) readers.add_session(name, remedy, session);
-    };
-    for (const mqtt::StoredClient& client : page.clients())
-        add("MQTT client '" + client.id + "'", "sedge mqtt client delete " + shell_word(client.id), client.session);
+    const auto surveyed = std::make_shared<SurveyedClients>(SurveyedClients{page.clients(), {rules_.all()}});
+    for (const mqtt::Seam& seam : page.seams())
+        surveyed->rules.insert(surveyed->rules.end(), {seam.former_rules, seam.rules});
     for (const auto& [id, rows] : page.slots().sessions()) {
-        if (const auto slot = page.slots().state(id))
-            add("the MQTT share '" + id.substr(id.find('$') + 1) + "'", {}, *slot);
+        const auto slot = page.slots().state(id);
+        if (!slot) continue;
+        for (auto& [topic, readers] : findings_) readers.add_share(id.substr(id.find('$') + 1), *slot);
     }
+    for (auto& [topic, readers] : findings_) {
+        for (const mqtt::StoredClient& client : surveyed->clients) readers.add_client(client);
+        for (const auto& [partition, records] : readers.expired())
+            read_claims(std::make_shared<SessionClaims>(surveyed, readers, partition));
+    }
+}
+
+void ReaderSurvey::read_claims(const std::shared_ptr<SessionClaims>& claims) {
+    const std::optional<FetchRequest> request = claims->next_read();
+    if (!request) return;
+    ask(*request, [this, claims](Now, const ResponseBody& response, const auto& batches) {
+        claims->on_read(response, batches);
+        read_claims(claims);
+    });
 }
 
 }  // namespace sedge::node

@@ -39,6 +39,7 @@ class DefaultsRun {
     void write();
     void work();
     void operate();
+    void note_health();
     void restart();
     void grow();
     void shrink();
@@ -74,6 +75,7 @@ void DefaultsRun::run() {
         write();
         if (random_.one_in(3)) work();
         operate();
+        note_health();
         world_.pass(random_.magnitude(10'000, kBeyondRetentionUs));
     }
     time_.note("the faults end");
@@ -164,6 +166,14 @@ void DefaultsRun::operate() {
         case 4: return shrink();
         case 5: return swap_box();
         default: return may_fill_disks_ ? fill_disks() : world_.pass(kBeyondRetentionUs);
+    }
+}
+
+void DefaultsRun::note_health() {
+    for (std::size_t i = 0; i < site_.size() && time_.is_verbose(); ++i) {
+        if (!site_.node(i).running()) continue;
+        for (const HealthProblem& each : site_.node(i).broker().health(time_.clock.now()))
+            time_.note(site_.node(i).name() + " reports " + each.kind + ": " + each.message);
     }
 }
 

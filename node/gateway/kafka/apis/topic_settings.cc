@@ -186,6 +186,8 @@ Status add_native_setting(const KafkaPolicy& policy, std::string_view key, std::
     }
     for (const TopicSetting& mapped : mapped_keys()) {
         if (mapped.kafka_name != key) continue;
+        // Tools write all settings back that they have read, also the default retention.
+        if (mapped.name == "retention" && value == kafka_value(policy.default_settings, mapped)) value.reset();
         if (value) {
             value = adapted_value(mapped, *value);
         } else if (has_automatic_default(mapped)) {

@@ -25,6 +25,10 @@ void PullPositions::poll(Moment& moment, const PartitionCopies& copies) {
         request.offsets.push_back({copy->pair().source, copy->index(), *position});
     }
     if (sent.empty()) return;
+    for (const std::string& each : route_.link.pull) {
+        if (each.find('*') != std::string::npos && request.offsets.size() < limits::kMaxPositionsAtOnce)
+            request.offsets.push_back({each, {}, {}});
+    }
     if (noted_.size() > 2 * copies.size() + limits::kMaxPositionsAtOnce) forget();  // most are of deleted topics
     call_.start(request, [this, sent](const Reply& reply) { on_reply(reply, sent); });
 }

@@ -102,8 +102,11 @@ Handling PublishIntake::take(const Publish& publish, bool marks_local) {
     if (batch_bytes_of(record) + added_bytes > topic.max_batch_bytes()) {
         if (topic.raise_batch_limit() || !topic.is_current(lookup_ticket_))
             return core_.wait();  // the limit may have been raised
-        return refuse(publish, Reason::quota_exceeded, MqttProblem::too_large,
-                      "a message exceeds max_batch_bytes of the topic '" + topic.name() + "'");
+        const std::string cause = "a message exceeds max_batch_bytes of the topic '" + topic.name() + "'";
+        // Its sender gets no reply.
+        if (publish.qos == QoS::at_most_once)
+            gather_loss(services.context.losses, {"mqtt_gap", topic.name(), topic.name(), {}, "too_large", cause, 1});
+        return refuse(publish, Reason::quota_exceeded, MqttProblem::too_large, cause);
     }
     lookup_ticket_ = 0;
     return store(publish, topic, record);

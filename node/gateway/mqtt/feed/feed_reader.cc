@@ -172,7 +172,7 @@ void FeedReader::attach(TopicFeed& feed, const FeedEnds& ends) {
     Attachment attachment{&feed, feed.tag(), feed.generation(), {}};
     const Offsets* seam = first_seam_for(feed);
     const bool was_away = fitting_ && !fitting_->starts.empty();
-    if (was_away) feed.on_resumed_at(fitting_->starts.front());
+    if (was_away) feed.on_resumed_at(fitting_->starts.front(), target_.is_share());
     const Offsets open_ends = was_away && fitting_->open_ends ? fitting_->open_ends->partial_offsets() : Offsets();
     TopicOffsets starts;
     for (std::uint32_t partition = 0; partition < feed.partitions(); ++partition) {

@@ -32,6 +32,7 @@ struct RecordPlace {
 
 class FeedTarget {
   public:
+    virtual bool is_share() const { return false; }
     // Returns false if it cannot take the message now; it must then call catch_up() when it can. The message need not
     // match any filter. `is_backlog`: it was stored before the reader was attached.
     virtual bool offer(const MqttMessage& message, const RecordPlace& place, bool is_backlog) = 0;

@@ -189,18 +189,25 @@ RecordChunk TopicFeed::release(Partition& partition, std::unique_ptr<Held> held)
             MqttProblem::skipped_records, 0,
             "subscribers skip records of the topic '" + name() + "' whose MQTT topic a rule maps to another topic");
     }
-    if (chunk.is_gap() && chunk.end() > own_start(partition.index)) {
-        context_.report_loss(name(), "removed",
-                             "subscribers skip the offsets " + std::to_string(chunk.begin()) + " to " +
-                                 std::to_string(chunk.end() - 1) + " of " + name() + "/" +
-                                 std::to_string(partition.index) + ", which have expired or are lost",
-                             chunk.end() - chunk.begin());
+    if (!chunk.is_gap() || chunk.end() <= own_start(partition.index)) return chunk;
+    const std::string cause = "subscribers skip the offsets " + std::to_string(chunk.begin()) + " to " +
+                              std::to_string(chunk.end() - 1) + " of " + name() + "/" +
+                              std::to_string(partition.index) + ", which have expired or are lost";
+    // The partition's leader has listed what an absent client has lost. The rest was for others.
+    if (resumed_.contains({partition.index, chunk.begin()})) {
+        context_.environment.on_problem(MqttProblem::skipped_records, 0, cause);
+    } else {
+        context_.report_loss(name(), "removed", cause, chunk.end() - chunk.begin());
     }
     return chunk;
 }
 
-void TopicFeed::on_resumed_at(const std::vector<TopicOffsets>& cursors) {
+void TopicFeed::on_resumed_at(const std::vector<TopicOffsets>& cursors, bool is_share) {
+    constexpr std::size_t kMaxResumed = 65'536;
     const TopicOffsets* cursor = find_offsets(cursors, name());
+    if (resumed_.size() >= kMaxResumed) resumed_.clear();
+    for (std::uint32_t index = 0; cursor != nullptr && !is_share && index < cursor->offsets.size(); ++index)
+        resumed_.emplace(index, cursor->offsets[index]);
     if (cursor == nullptr || cursor->tag == tag_) return;
     for (std::span<const TopicAncestor> rest = ancestors_; !rest.empty(); rest = rest.subspan(1)) {
         if (cursor->tag == tag_of(rest.front().id, rest.subspan(1))) return;

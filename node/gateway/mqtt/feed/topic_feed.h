@@ -64,7 +64,7 @@ class TopicFeed {
     bool still_has(std::uint64_t tag, std::uint32_t partition, std::uint64_t offset) const;
 
     // A session that was away comes back with these cursors.
-    void on_resumed_at(const std::vector<TopicOffsets>& cursors);
+    void on_resumed_at(const std::vector<TopicOffsets>& cursors, bool is_share);
     // The first reader says where the live reading of each partition starts.
     void add_reader(const TopicOffsets& starts);
     void remove_reader();
@@ -171,6 +171,8 @@ class TopicFeed {
     std::uint32_t generation_ = 0;
     std::deque<Partition> partitions_;
     std::size_t readers_ = 0;
+    std::set<std::pair<std::uint32_t, std::uint64_t>>
+        resumed_;  // the partitions and offsets at which clients have returned
     EndsFinder stable_ends_;
     EndsFinder all_ends_;
 };

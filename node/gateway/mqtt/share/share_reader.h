@@ -24,6 +24,7 @@ class ShareReader final : public EngineTask, private FeedTarget, private ShareSo
   public:
     ShareReader(EngineContext& context, MqttFeeds& feeds, const LocalRelay& relay, ShareDirectory& directory,
                 std::string share);
+    bool is_share() const override { return true; }
     ~ShareReader() override;
 
     const std::string& share() const { return share_; }
