@@ -10,6 +10,7 @@ from pathlib import Path
 
 from zmq.utils import z85
 
+import defaults
 import filtered_links
 import fleet
 import gateways
@@ -274,6 +275,8 @@ def main(folder):
         writers[quiet_settings.SAMPLE_NAME] = lambda path: write_node_sample(path, quiet_settings.write)
         writers[sites_and_devices.SAMPLE_NAME] = lambda path: write_node_sample(path, sites_and_devices.write)
         writers[kafka_members.SAMPLE_NAME] = lambda path: write_node_sample(path, kafka_members.write)
+    if folder.name not in ("v1", "v2", "v3", "v4"):
+        writers[defaults.SAMPLE_NAME] = lambda path: write_node_sample(path, defaults.write)
     for name, write in writers.items():
         existed = (folder / name).exists()
         if not existed:

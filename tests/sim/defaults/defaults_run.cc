@@ -147,11 +147,13 @@ void DefaultsRun::work() {
 }
 
 void DefaultsRun::acknowledge(Site& site) {
+    world_.pass(1'500'000);  // all nodes then know the groups' losses
     const auto list = std::get<LossesResponse>(world_.ask(site, ListLossesRequest{}));
     if (list.losses.empty()) return;
     const auto left = std::get<LossesResponse>(world_.ask(site, AcknowledgeLossesRequest{{}, true}));
-    // More may have been added in between.
-    for (const Loss& each : list.losses) acknowledged_losses_[each.reader] += each.records + left.total - list.total;
+    for (const Loss& each : list.losses) acknowledged_losses_[each.reader] += each.records;
+    // The node that has acknowledged them may have known more of the link's.
+    acknowledged_losses_["link 'up'"] += std::max(left.total, list.total) - list.total;
     time_.mark("losses acknowledged");
 }
 
