@@ -229,7 +229,7 @@ struct Broker::Parts {
     ZmqEntries plain_sockets{context, responder, writes, cluster, voters, voter_lookups, forwarder};
 
     // --- The readers that retention waits for ---
-    KnownReaders readers{context,   cluster,  {own_requests, links.directory(), plain_sockets, mqtt_rules},
+    KnownReaders readers{context,   cluster,  {own_requests, links.directory(), plain_sockets, mqtt_rules, users},
                          describer, appender, reclaimer,
                          losses};
     PullPositionsService pulls{context, responder, users, own_requests};

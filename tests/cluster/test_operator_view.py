@@ -73,6 +73,7 @@ def test_deleting_a_topic_in_use_logs_no_warning(new_node):
     sedge = Sedge(*mesh.nodes)
     sedge.run("produce", "u", stdin=b"record\n" * 1000)
     wait_until(lambda: sedge.health()["healthy"], "a healthy mesh")
+    sedge.run("group", "seek", "g", "--topic", "t", "--to", "end")  # unread records would be a loss
     before = [len(node.log_path.read_text()) for node in mesh.nodes]
     for topic in "tu":
         sedge.run("topic", "delete", topic)

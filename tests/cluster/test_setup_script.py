@@ -26,4 +26,10 @@ def test_a_build_gets_no_tools_of_the_tests(tmp_path):
     )
     asked = (tmp_path / "asked").read_text().split("--no-install-recommends")[1].split()
     assert printed.split()[2:] == asked
-    assert {each for each in asked if not each.endswith("-dev")} == {"g++", "cmake", "ninja-build", "pkg-config"}
+    assert {each for each in asked if not each.endswith("-dev")} == {
+        "g++",
+        "cmake",
+        "ninja-build",
+        "ccache",
+        "pkg-config",
+    }

@@ -105,8 +105,10 @@ def test_a_put_is_refused_if_its_value_would_expire(node):
 
 def test_a_new_topic_waits_for_a_group_whose_pattern_matches_it(site):
     sedge = Sedge(site)
-    write(site, "oslo.first", numbered(0, 1))
-    sedge.run("consume", "oslo.*", "-g", "office", "-e")
+    member = sedge.spawn("consume", "oslo.*", "-g", "office")
+    wait_until(lambda: b"office" in sedge.run("group", "list").stdout, "the member joins")
+    member.terminate()
+    member.wait()
     write(site.restart(), "oslo.later", [b"new"])
     wait_for_reader_notice(site, "group 'office'")
     assert sedge.lines("consume", "oslo.*", "-g", "office", "-e") == ["new"]
@@ -125,7 +127,6 @@ def test_a_link_stalls_at_a_target_that_would_delete_last_values(node, new_node)
 
 def test_a_new_topic_waits_for_a_link_that_pulls_its_pattern(site, new_node):
     hub = new_node("hub").start()
-    write(site, "cmd.first", numbered(0, 1))
     create_link(hub, "line", site, "--pull", "cmd.*")
     wait_until(lambda: b"/line" in Sedge(site).run("group", "list").stdout, "the source knows the link")
     hub.stop()

@@ -108,7 +108,7 @@ def test_tombstones_expire_while_the_watch_is_away(node, admin, name, watch, fil
 
 
 def test_a_purge_removes_only_the_keys_without_a_newer_record(node, admin, name, watch):
-    admin.create_topic(name)
+    admin.create_topic(name, config={"retention": "7d"})
     write(node, name, a="1", b="1", c="1")
     watcher = watch(node)
     with watcher.away():
@@ -122,7 +122,7 @@ def test_a_purge_removes_only_the_keys_without_a_newer_record(node, admin, name,
 
 def test_retention_removes_the_keys_of_an_idle_topic(new_node, name, watch):
     node = new_node(name, options=["--retention-check-interval", "1s"]).start()
-    Sedge(node).run("topic", "create", name, "-p", 3)
+    Sedge(node).run("topic", "create", name, "-p", 3, "-c", "retention=7d")
     write(node, name, a="1", b="1", c="1", d="1")
     watcher = watch(node)
     Sedge(node).run("topic", "alter", name, "retention=1s")
@@ -131,7 +131,7 @@ def test_retention_removes_the_keys_of_an_idle_topic(new_node, name, watch):
 
 def test_a_value_in_a_former_partition_counts_again(node, admin, name, watch):
     key = next(each for each in "abcdefgh" if sedge.partition_for_key(each.encode(), 2) == 1)
-    admin.create_topic(name)
+    admin.create_topic(name, config={"retention": "7d"})
     write(node, name, **{key: "old"})
     admin.alter_topic(name, partitions=2)
     write(node, name, **{key: "new"})

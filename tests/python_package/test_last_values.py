@@ -39,7 +39,8 @@ def present_offset(write, *arguments, **condition):
     return raised.value.present_offset
 
 
-def test_get_returns_the_last_record_of_any_topic(node, store, settings, wide_topic):
+def test_get_returns_the_last_record_of_any_topic(node, admin, store, settings, wide_topic):
+    admin.alter_topic(wide_topic, {"retention": "7d"})
     for topic in (settings, wide_topic):
         assert store.get(topic, "k") is None
         store.put(topic, "k", "old")
@@ -221,7 +222,8 @@ def test_a_listing_of_a_long_log_has_its_oldest_keys(node, store, topic):
     assert (pairs(found), found.is_complete) == ([(b"early", b"x"), (b"late", b"9")], True)
 
 
-def test_a_listing_does_not_pass_an_open_transaction(node, store, topic):
+def test_a_listing_does_not_pass_an_open_transaction(node, admin, store, topic):
+    admin.alter_topic(topic, {"retention": "7d"})
     with sedge.Producer(node.address, transactional_id=topic, timeout=PATIENCE_S) as producer:
         with producer.transaction() as transaction:
             transaction.send(topic, b"aborted", b"a").result()

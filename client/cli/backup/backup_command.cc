@@ -130,6 +130,8 @@ int BackupRun::run(const std::vector<TopicInfo>& topics) {
         if (!arguments_.skips_zmq) read_zmq_entries();
         read_site_expectations();
         if (!arguments_.skips_links) back_up_links(mesh_, manifest_, report_);
+    } else if (!manifest_.links) {
+        manifest_.links.emplace();  // nobody expects links in a backup of chosen topics
     }
     if (wanted.contains(std::string(kMqttRetainedTopic))) manifest_.has_all_topics = arguments_.topics.empty();
     const bool has_sessions = wanted.contains(std::string(kMqttSessionsTopic));

@@ -97,7 +97,7 @@ struct ConsumerGroup {
     // True if the member with this id, or the one with this static name, belongs to another user.
     bool is_of_other_user(std::string_view member, std::string_view instance, std::uint64_t user) const;
     std::size_t member_count() const { return members.by_id.size() + classic.members.size(); }
-    bool is_empty() const { return members.by_id.empty() && committed.empty() && !classic.exists(); }
+    bool is_empty() const { return members.by_id.empty() && committed.empty() && patterns.empty() && !classic.exists(); }
     std::string_view metadata_of(const PartitionId& partition) const;
     void set_offset(const PartitionId& partition, ReadPosition position, std::string_view text);
     void erase_offset(const PartitionId& partition);

@@ -67,6 +67,16 @@ std::size_t groups_beside(const ConsumerGroups& groups, std::string_view name) {
     return count;
 }
 
+// The node commits these for the sites, so no user's share limits them.
+Status check_pulls(const GroupStore& store, std::string_view group) {
+    if (!group.starts_with(kPullGroupPrefix) || store.has(group) ||
+        groups_beside(store.groups(), group) < limits::kMaxPullsPerSite)
+        return {};
+    return {ErrorCode::invalid_config,
+            "the mesh keeps the positions of " + std::to_string(limits::kMaxPullsPerSite) +
+                " links of one site; remove those of former links with `sedge group delete`"};
+}
+
 }  // namespace
 
 Buffer GroupOffsets::Changes::encode() const {
@@ -150,13 +160,7 @@ GroupOffsets::Changes GroupOffsets::changes_of(const Request& request, bool over
 
 Status GroupOffsets::check_limits(std::string_view group, const Changes& changes) const {
     if (changes.offsets.empty()) return {};
-    // The node commits these for the sites, so no user's share limits them.
-    if (group.starts_with(kPullGroupPrefix) && !store_.has(group) &&
-        groups_beside(store_.groups(), group) >= limits::kMaxPullsPerSite) {
-        return {ErrorCode::invalid_config,
-                "the mesh keeps the positions of " + std::to_string(limits::kMaxPullsPerSite) +
-                    " links of one site; remove those of former links with `sedge group delete`"};
-    }
+    if (Status status = check_pulls(store_, group); !status.ok()) return status;
     const ConsumerGroup& stored = store_.group(group);
     std::size_t more = 0, new_bytes = 0, old_bytes = 0;
     for (const auto& [id, offset] : changes.offsets) {
@@ -190,9 +194,11 @@ Status GroupOffsets::commit(std::uint64_t now_ms, const GroupAsker& from, const 
         CommitOffsetsRequest rest = request;
         std::erase_if(rest.offsets, is_pattern);
         if (!store_.room().has_all()) return store_.room().refusal;
-        Status status = commit(now_ms, from, rest);
+        Status status = check_pulls(store_, request.group);
+        if (status.ok() && !store_.has(request.group)) status = eviction_.admit(request.group, 0, 0);
+        if (status.ok()) status = commit(now_ms, from, rest);
         const ConsumerGroup& group = store_.group(request.group);
-        if (status.ok() && !group.committed.empty() && !patterns.empty() && group.patterns != patterns)
+        if (status.ok() && !patterns.empty() && group.patterns != patterns)
             store_.store(request.group, encode_members_record(group.members, patterns));
         return status;
     }

@@ -14,7 +14,7 @@ Result<std::string> PullPositionsService::group_of(const ConnectionId& from,
                                                    const NotePositionsRequest& request) const {
     const bool is_user = from.principal.kind == Principal::Kind::user;
     if (!from.is_client() || (!is_user && !users_.is_unrestricted(from.principal)))
-        return Status{ErrorCode::not_authorized, "only a link itself can note its positions"};
+        return Status{ErrorCode::bad_request, "only a link itself can note its positions"};
     if (!check_user_name(request.mesh_id).ok() || request.link.size() > limits::kMaxLinkNameBytes ||
         !check_group_name(request.link).ok())
         return Status{ErrorCode::bad_request, "positions need the mesh id and the name of their link"};

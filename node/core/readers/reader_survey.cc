@@ -113,9 +113,18 @@ void ReaderSurvey::add_sessions(const mqtt::ClientPage& page) {
         for (auto& [topic, readers] : findings_) readers.add_share(id.substr(id.find('$') + 1), *slot);
     }
     for (auto& [topic, readers] : findings_) {
-        for (const mqtt::StoredClient& client : surveyed->clients) readers.add_client(client);
+        const auto is_denied = [this, &name = readers.topic()](const mqtt::StoredClient& client) {
+            const std::optional<Login> login = users_.find_login(client.session.terms.user);
+            return login && !users_.allows(login->principal, Operation::read, ResourceKind::topic, name);
+        };
+        auto allowed = surveyed;
+        if (std::ranges::any_of(surveyed->clients, is_denied)) {
+            allowed = std::make_shared<SurveyedClients>(SurveyedClients{{}, surveyed->rules});
+            std::ranges::remove_copy_if(surveyed->clients, std::back_inserter(allowed->clients), is_denied);
+        }
+        for (const mqtt::StoredClient& client : allowed->clients) readers.add_client(client);
         for (const auto& [partition, records] : readers.expired())
-            read_claims(std::make_shared<SessionClaims>(surveyed, readers, partition));
+            read_claims(std::make_shared<SessionClaims>(allowed, readers, partition));
     }
 }
 

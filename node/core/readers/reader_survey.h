@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "node/core/access/user_directory.h"
 #include "node/core/base/core_context.h"
 #include "node/core/links/link_directory.h"
 #include "node/core/peer/own_requests.h"
@@ -31,6 +32,7 @@ class ReaderSurvey {
         const LinkDirectory& links;
         const ZmqEntries& entries;
         const MqttRules& rules;
+        const UserDirectory& users;
     };
 
     ReaderSurvey(const CoreContext& context, const Sources& sources)
@@ -39,7 +41,8 @@ class ReaderSurvey {
           requests_(sources.requests),
           links_(sources.links),
           entries_(sources.entries),
-          rules_(sources.rules) {}
+          rules_(sources.rules),
+          users_(sources.users) {}
 
     // False if this node can tell by itself that the topic has no known reader.
     bool may_have_readers(const Topic& topic) const;
@@ -63,6 +66,7 @@ class ReaderSurvey {
     const LinkDirectory& links_;
     const ZmqEntries& entries_;
     const MqttRules& rules_;
+    const UserDirectory& users_;
 
     Findings findings_;
     Done done_;

@@ -9,10 +9,12 @@
 namespace sedge::node {
 namespace {
 
+std::string last_argument(const std::string& name) { return (name.starts_with('-') ? "-- " : "") + shell_word(name); }
+
 // The stored position of a connected session counts after a crash, but is no news.
 ReaderPosition position_of_client(const mqtt::StoredClient& client, Offset next) {
     if (client.session.terms.is_connected) return {next};
-    return {next, "MQTT client '" + client.id + "'", "sedge mqtt client delete " + shell_word(client.id)};
+    return {next, "MQTT client '" + client.id + "'", "sedge mqtt client delete " + last_argument(client.id)};
 }
 
 }  // namespace
@@ -46,7 +48,7 @@ std::optional<ReaderPosition> SlowestReaders::of(PartitionIndex partition) const
 void SlowestReaders::add_groups(const SlowestGroupsResponse& groups) {
     for (const SlowestGroup& each : groups.partitions)
         add(each.partition,
-            {each.offset, "group '" + each.group + "'", "sedge group delete " + shell_word(each.group)});
+            {each.offset, "group '" + each.group + "'", "sedge group delete " + last_argument(each.group)});
     if (groups.partitions.empty()) return;
     for (auto index = static_cast<std::uint32_t>(groups.partitions.size()); index < partitions(); ++index)
         add({index}, {});

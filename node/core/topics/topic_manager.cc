@@ -109,6 +109,14 @@ Status check_internal_change(const AlterTopicRequest& request) {
     return status;
 }
 
+// Such a choice would later be taken for an automatic setting, unless the description can tell them apart.
+bool chooses_default(const CreateTopicRequest& request, const TopicDescription& topic, const BrokerOptions& options) {
+    TopicDescription listed = topic;
+    listed.config.automatic = {true, false, true};
+    return apply_config(request, options.default_retention_ms, listed).ok() &&
+           listed.config.automatic != automatic_of(topic, options);
+}
+
 }  // namespace
 
 TopicManager::TopicManager(const CoreContext& context, Responder& responder, WriteQueue& writes, const Cluster& cluster,
@@ -156,7 +164,9 @@ void TopicManager::on_create(Now now, const ConnectionId& from, std::uint64_t co
     Status status =
         check_limits(from, request, std::set<std::string_view>(topic.nodes.begin(), topic.nodes.end()).size());
     if (status.ok()) status = apply_config(request, options_.default_retention_ms, topic);
-    if (status.ok() && !is_nodes_own) status = check_choices_are_kept();
+    if (status.ok() && !is_nodes_own && cluster_.has_majority(now) &&
+        (is_automatic || chooses_default(request, topic, options_)))
+        status = check_choices_are_kept();
     // A link passes it on, and must not stall at a mesh that is being upgraded.
     if (cluster_.feature_level() < kFeatureLevel3) topic.config.grown_from = kNeverGrown;
     if (status.ok() && !is_internal)
@@ -405,7 +415,7 @@ void TopicManager::on_alter(Now now, const ConnectionId& from, std::uint64_t cor
     const auto mesh = change->reshapes() ? std::optional(snapshot_for(*topic)) : std::nullopt;
     TopicDescription trial = topic->description;
     Status status = apply_change(*change, mesh, trial);
-    if (status.ok() && !trial.config.automatic) status = check_choices_are_kept();
+    if (status.ok() && !trial.config.automatic && cluster_.has_majority(now)) status = check_choices_are_kept();
     if (status.ok()) status = check_capacity_for(from, now, topic->description, trial);
     if (!status.ok()) return responder_.reject(from, correlation_id, std::move(status));
 

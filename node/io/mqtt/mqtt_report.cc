@@ -52,7 +52,7 @@ void MqttReport::count(std::size_t reason, std::string_view address, std::string
 void MqttReport::set_counters(const gateway::mqtt::MqttCounters& counters, std::size_t sockets, std::size_t logged_in) {
     const std::lock_guard lock(mutex_);
     if (counters.unstored_messages != counters_.unstored_messages) last_unstored_ms_ = coarse_monotonic_ms();
-    if (counters.gaps != counters_.gaps) last_gap_ms_ = coarse_monotonic_ms();
+    if (counters.gaps != counters_.gaps && losses_.empty()) last_gap_ms_ = coarse_monotonic_ms();
     if (counters.unfenced_moves != counters_.unfenced_moves) last_unfenced_move_ms_ = coarse_monotonic_ms();
     counters_ = counters;
     sockets_ = sockets;

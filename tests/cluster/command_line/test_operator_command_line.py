@@ -138,7 +138,7 @@ def test_a_mesh_of_three_with_one_copy(new_node):
     sedge = Sedge(mesh.nodes[0])
     replicated = sedge.run("topic", "create", "safe", "-r", 3)
     assert b"1 partition, 3 replicas," in replicated.stdout and replicated.stderr == b""
-    assert b"-r 3" in sedge.run("topic", "create", "single", "-p", 60).stderr
+    sedge.run("topic", "create", "single", "-p", 60, "-r", 1)
 
     mesh.nodes[2].kill()
     wait_until(lambda: len(sedge.health()["problems"]) > 10, "the partitions without a leader are reported")

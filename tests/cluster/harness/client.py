@@ -81,8 +81,13 @@ class Client:
         while True:
             answer = self.receive(max(0, deadline - time.monotonic()))
             assert answer is not None, f"{api}: no answer within {timeout_s} s"
-            if answer.correlation_id == wanted:
+            if answer.correlation_id != wanted:
+                continue
+            # A mesh that has just formed puts off some changes of topics for a moment.
+            if api not in ("create_topic", "alter_topic") or "about to raise" not in answer.fields.get("message", ""):
                 return answer.check()
+            time.sleep(0.02)
+            wanted = self.send(api, body, **fields)
 
     def create_topic(self, topic, partitions=1, **config):
         return self.request("create_topic", topic=topic, partitions=partitions, config=config)

@@ -166,6 +166,6 @@ def test_a_loss_is_shown_and_acknowledged(node, browser: Browser) -> None:
     sedge.run("consume", "t", "-g", "late", "-n", "1")
     sedge.run("topic", "purge", "t")
     browser.open(node, "")
-    wait_for_rows(browser, "Losses", ["t", "1", "group 'late'"])
+    wait_for_rows(browser, "Losses", ["t", "1"])
     confirm(browser, "acknowledge")
     browser.wait_for("The mesh is healthy")

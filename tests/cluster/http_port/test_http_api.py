@@ -215,7 +215,7 @@ def test_a_node_is_ready_only_with_a_majority(new_node):
 def test_operators_reshape_a_mesh(new_node):
     mesh = Mesh(new_node, 3).start()
     api = Api(mesh.nodes[0])
-    (holder,) = api.ok("POST", "/topics", {"topic": "t"})["partitions"][0]["replicas"]
+    (holder,) = api.ok("POST", "/topics", {"topic": "t", "replicas": 1})["partitions"][0]["replicas"]
     other = next(name for name in ("n2", "n3") if name != holder)
     for _ in range(4):
         api.ok("POST", "/topics/t/records", bytes(900_000))

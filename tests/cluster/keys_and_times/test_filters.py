@@ -110,7 +110,7 @@ def test_a_link_copies_only_its_keys_and_reports_no_gap(new_node, direction):
 @pytest.mark.parametrize("key", ["a\tb", "\ufeffid", "k\udcfchl"], ids=["tab", "byte order mark", "Latin-1"])
 def test_a_filter_matches_a_key_that_cannot_be_printed(node, key):
     sedge = Sedge(node)
-    sedge.run("topic", "create", "t")
+    sedge.run("topic", "create", "t", "-c", "retention=7d")
     sedge.run("kv", "put", "t", key, "wanted")
     sedge.run("kv", "put", "t", "other", "x")
     assert sedge.lines("consume", "t", "-e", "--key", key) == ["wanted"]

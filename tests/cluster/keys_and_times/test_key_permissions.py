@@ -138,6 +138,7 @@ def test_a_user_writes_and_reads_only_its_own_keys(site, listener):
     client = listener(site.door, user, add_device(site.door, user))
     own = [f"dev/{user}", f"dev/{user}/a/b"]
     foreign = ["dev/other/t", f"dev/{user}x/t", "dev/{user}/t", f"x/dev/{user}/t", None]
+    site.admin.run("topic", "alter", "mqtt", "retention=7d")
     site.admin.run("kv", "put", "mqtt", "dev/other/t", "secret")
     assert [key for key in foreign + own if client.write(key)] == own
     site.admin.run("kv", "put", "mqtt", "dev/other/t", "secret")

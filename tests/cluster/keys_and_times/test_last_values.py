@@ -26,7 +26,7 @@ def fill(sedge, topic, pairs, *options):
     sedge.run("produce", topic, "--input", "json", *options, stdin=lines.encode())
 
 
-@pytest.mark.parametrize("settings", [[], TABLE], ids=["log", "compacted"])
+@pytest.mark.parametrize("settings", [["-c", "retention=7d"], TABLE], ids=["log", "compacted"])
 def test_get_list_and_delete_hold_through_a_restart(node, settings):
     sedge = Sedge(node)
     sedge.run("topic", "create", "t", "-p", 3, *settings)
@@ -50,7 +50,7 @@ def test_get_list_and_delete_hold_through_a_restart(node, settings):
 
 def test_advice_names_the_cost_of_compaction_and_the_wildcards(node):
     sedge = Sedge(node)
-    sedge.run("topic", "create", "log")
+    sedge.run("topic", "create", "log", "-c", "retention=7d")
     assert "for good" in refusal(sedge, "kv", "put", "log", "k", "v", "--if-absent")
     assert "for good" in refusal(sedge, "topic", "compact", "log")
     assert b"/#" in sedge.run("kv", "list", "log", "h/*").stderr
@@ -147,7 +147,7 @@ def test_a_watch_prints_the_present_values_and_then_each_change(node):
 
 def test_a_search_says_that_it_has_not_seen_everything(node):
     sedge = Sedge(node)
-    sedge.run("topic", "create", "t")
+    sedge.run("topic", "create", "t", "-c", "retention=7d")
     sedge.run("kv", "put", "t", "old", "value")
     sedge.run("produce", "t", "-k", "busy", "-z", "none", stdin=(b"x" * 999 + b"\n") * 80_000)
     assert "only a compacted topic has an index" in refusal(sedge, "kv", "get", "t", "old", code=5)

@@ -87,7 +87,7 @@ def test_a_resumed_link_passes_an_oversized_record_that_was_purged(new_node, way
     wait_until(lambda: values_of(receiver, "t") == [b"small"], "the next record")
 
 
-def test_a_tombstone_that_vanishes_between_rounds_is_a_gap(new_node):
+def test_a_tombstone_waits_for_the_next_round(new_node):
     site, hub = new_node("site").start(), new_node("hub").start()
     sedge = Sedge(site)
     sedge.run("topic", "create", "t", "-c", "cleanup=compact", "-c", "tombstone_retention=1s")
@@ -95,9 +95,10 @@ def test_a_tombstone_that_vanishes_between_rounds_is_a_gap(new_node):
     create_link(site, "up", hub, "--push", "t", "--every", "1h")
     wait_caught_up(site, "up")
     sedge.run("produce", "t", "-K", "=", "-Z", stdin=b"gone=\nkept=2\n")
-    wait_until(lambda: sedge.run("topic", "compact", "t") and values_of(site, "t") == [b"2"], "the tombstone is gone")
+    wait_until(lambda: sedge.run("topic", "compact", "t") and sedge.advice("reader_keeps_records"), "it has expired")
     sedge.run("link", "resume", "up")
-    wait_for_link(site, "up", lambda link: link["gaps"]["records"] == 1, "it reports the gap")
+    expect(hub, "t", [b"1", b"", b"2"])
+    assert wait_caught_up(site, "up")["gaps"]["records"] == 0
 
 
 def test_a_pulled_topic_that_is_deleted_between_rounds_is_a_gap(new_node):

@@ -4,10 +4,11 @@
 
 #include "node/core/base/health_kinds.h"
 
-TEST_CASE("cluster wait waits only for kinds that health reports as problems", "[wait_command]") {
+TEST_CASE("cluster wait waits only for problems of health, and for new copies", "[wait_command]") {
     for (const std::string_view kind : sedge::cli::kKindsToWaitFor) {
         CAPTURE(kind);
         const auto* const row = sedge::node::find_health_row(kind);
-        CHECK((row != nullptr && row->severity == sedge::node::health_table::Severity::problem));
+        REQUIRE(row != nullptr);
+        CHECK((row->severity == sedge::node::health_table::Severity::problem || kind == "gaining_copies"));
     }
 }

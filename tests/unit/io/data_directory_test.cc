@@ -135,7 +135,7 @@ TEST_CASE("a start brings both copies of the identity to version 3, also after a
         write(temporary.file("identity.copy"), copy);
         REQUIRE(DataDirectory::open(temporary.data(), "n").ok());
         for (const char* name : {"identity", "identity.copy"})
-            CHECK(read(temporary.file(name)) == with_identity_crc("sedge-node 4" + node + "42\nepoch 0000000000\n"));
+            CHECK(read(temporary.file(name)) == with_identity_crc("sedge-node 5" + node + "42\nepoch 0000000000\n"));
     }
 }
 

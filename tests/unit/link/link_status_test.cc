@@ -98,7 +98,8 @@ TEST_CASE("Patterns and templates in both directions do not breed topics", "[lin
     rig.world.pass(300 * kSecondUs);
     CHECK(rig.copied("up.t") == 3);
     for (Site* each : {&rig.site, &rig.hub})
-        CHECK(std::get<MetadataResponse>(rig.world.ask(*each, MetadataRequest{})).topics.size() <= 2);
+        CHECK(std::ranges::count_if(std::get<MetadataResponse>(rig.world.ask(*each, MetadataRequest{})).topics,
+                                    [](const TopicInfo& topic) { return topic.name != kGroupsTopic; }) <= 2);
 }
 
 TEST_CASE("The lag and a gap are known while the line is down", "[link_status]") {

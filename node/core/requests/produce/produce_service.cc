@@ -183,7 +183,9 @@ Status ProduceService::produce(const Call& call, InboundMessage& message, std::s
     if (is_internal_topic(request.topic)) return internal_topic_error();
     if (request.partition && topic->partition(*request.partition) == nullptr)
         return no_partition(topic->description.name, topic->partitions.size());
-    if (request.is_put && topic->retention().max_age_ms && automatic_of(topic->description, options_).retention)
+    // A condition in a topic that is not compacted gets an error of its own.
+    const bool is_put = request.is_put && (request.condition.empty() || topic->description.config.compacts);
+    if (is_put && topic->retention().max_age_ms && automatic_of(topic->description, options_).retention)
         return put_would_expire(*topic);
     if (topic->description.config.stamps_writer && request.writer.empty())
         return {ErrorCode::not_leader,

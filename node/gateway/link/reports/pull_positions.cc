@@ -24,11 +24,12 @@ void PullPositions::poll(Moment& moment, const PartitionCopies& copies) {
         sent.emplace(partition, *position);
         request.offsets.push_back({copy->pair().source, copy->index(), *position});
     }
-    if (sent.empty()) return;
+    if (sent.empty() && has_noted_patterns_) return;
     for (const std::string& each : route_.link.pull) {
         if (each.find('*') != std::string::npos && request.offsets.size() < limits::kMaxPositionsAtOnce)
             request.offsets.push_back({each, {}, {}});
     }
+    if (request.offsets.empty()) return;
     if (noted_.size() > 2 * copies.size() + limits::kMaxPositionsAtOnce) forget();  // most are of deleted topics
     call_.start(request, [this, sent](const Reply& reply) { on_reply(reply, sent); });
 }
@@ -42,6 +43,8 @@ void PullPositions::on_reply(const Reply& reply, const Positions& sent) {
         return;
     }
     retry_pause_ms_ = 0;
+    has_noted_patterns_ = true;
+    if (sent.empty()) return;
     for (const auto& [partition, position] : sent) noted_[partition] = position;
     if (sent.size() == limits::kMaxPositionsAtOnce) return;
     pause_ms_ = std::clamp(4 * pause_ms_, kFirstPositionPauseMs, kLongestPositionPauseMs);

@@ -21,7 +21,10 @@ class PullPositions {
     void poll(Moment& moment, const PartitionCopies& copies);
     void on_disconnect() { call_.cancel(); }
     // The far side is another mesh than before.
-    void forget() { noted_.clear(); }
+    void forget() {
+        noted_.clear();
+        has_noted_patterns_ = false;
+    }
 
   private:
     using Positions = std::map<std::pair<TopicId, PartitionIndex>, Offset>;
@@ -31,6 +34,7 @@ class PullPositions {
     const LinkRoute& route_;
     RequestChannel::Call call_;
     Positions noted_;
+    bool has_noted_patterns_ = false;
     std::uint64_t retry_ms_ = 0, retry_pause_ms_ = 0;
     std::uint64_t due_ms_ = 0, pause_ms_ = 0;
 };

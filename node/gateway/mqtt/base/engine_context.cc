@@ -100,7 +100,7 @@ void EngineContext::report_gap(std::string_view cause) {
 
 void EngineContext::report_loss(std::string topic, std::string reason, std::string cause, std::uint64_t records,
                                 std::string reader) {
-    environment.on_problem(MqttProblem::skipped_records, 0, cause);
+    report_gap(cause);
     std::string subject = topic.empty() ? options.node_name : topic;
     gather_loss(losses, {"mqtt_gap", std::move(subject), std::move(topic), std::move(reader), std::move(reason),
                          std::move(cause), records, records == 0});

@@ -212,10 +212,10 @@ void TopicFeed::on_resumed_at(const std::vector<TopicOffsets>& cursors, bool is_
     for (std::span<const TopicAncestor> rest = ancestors_; !rest.empty(); rest = rest.subspan(1)) {
         if (cursor->tag == tag_of(rest.front().id, rest.subspan(1))) return;
     }
+    // The deletion has put that into the list of losses.
     if (cursor->tag != id_tag_)
-        context_.report_loss(
-            name(), "deleted",
-            "a session has lost what the topic '" + name() + "' had for it, if anything, when that was deleted", 0);
+        context_.report_gap("a session has lost what the topic '" + name() +
+                            "' had for it, if anything, when that was deleted");
 }
 
 void TopicFeed::release_chunks(Partition& partition) {

@@ -53,7 +53,7 @@ std::vector<PermissionRow> site_and_device_rows() {
         {ListMqttClientsRequest{}, "ap"},
         {ListLossesRequest{}, "apnM"},
         {AcknowledgeLossesRequest{}, "apM", bad_request},
-        {FindSlowestGroupsRequest{"plant.t"}, "apnM", ok, true},
+        {FindSlowestGroupsRequest{"plant.t"}, "apnM"},
         {NotePositionsRequest{}, kValidPrincipals, bad_request},
     };
 }

@@ -15,7 +15,7 @@ constexpr std::string_view kCommand = "To give them up: sedge topic recover t -p
 struct DamagedLeader : MeshShell {
     DamagedLeader() : MeshShell(5) {
         REQUIRE(until([&] { return body_of<ClusterInfoResponse>(ask(0, ClusterInfoRequest{})).voters == 5; }));
-        REQUIRE(error(ask(0, CreateTopicRequest{"t", 1, 3, {}})) == ErrorCode::ok);
+        REQUIRE(until([&] { return error(ask(0, CreateTopicRequest{"t", 1, 3, {{"min_insync", "1"}}})) == ErrorCode::ok; }));
         REQUIRE(until([&] { return in_sync(3); }));
         leading = *leader("t");
         std::vector<std::size_t> others;

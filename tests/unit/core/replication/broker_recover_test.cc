@@ -11,7 +11,8 @@ namespace {
 struct LostLeader : MeshShell {
     explicit LostLeader(std::string_view durability = "fsync") : MeshShell(3) {
         REQUIRE(until([&] { return body_of<ClusterInfoResponse>(ask(0, ClusterInfoRequest{})).voters == 3; }));
-        REQUIRE(error(ask(0, CreateTopicRequest{"t", 1, 3, {{"durability", durability}}})) == ErrorCode::ok);
+        const CreateTopicRequest create{"t", 1, 3, {{"durability", durability}, {"min_insync", "1"}}};
+        REQUIRE(until([&] { return error(ask(0, create)) == ErrorCode::ok; }));
         REQUIRE(until([&] { return in_sync(3); }));
         lost = *leader("t");
         for (std::size_t i = 0; i < 3; ++i)

@@ -29,7 +29,8 @@ TEST_CASE("a topic is there, and is answered, once it is agreed and durable", "[
     const auto topic = body_of<TopicResponse>(*shell.take(id)).topic;
     CHECK(topic.name == "t");
     CHECK(topic.partitions.size() == 3);
-    CHECK(config_of(topic) == std::map<std::string, std::string>{{"cleanup", "delete"},
+    CHECK(config_of(topic) == std::map<std::string, std::string>{{"automatic", "min_insync"},
+                                                                 {"cleanup", "delete"},
                                                                  {"durability", "os"},
                                                                  {"max_batch_bytes", "1MB"},
                                                                  {"min_insync", "1"},

@@ -49,6 +49,7 @@ TEST_CASE("a coordinator that has not heard of a topic takes its commits", "[lat
     LateNewsMesh mesh;
     REQUIRE(mesh.error(mesh.final_answer(0, commit_to("t", 0))) == ErrorCode::ok);
     const std::size_t coordinator = mesh.leader(kGroupsTopic).value_or(0);
+    mesh.pass(2'000);  // for the feature level
     mesh.keep_uninformed(coordinator);
     mesh.ask((coordinator + 1) % 3, CreateTopicRequest{"new", 1, 1, {}});
     CHECK(mesh.error(mesh.final_answer(coordinator, commit_to("new", 0))) == ErrorCode::ok);
