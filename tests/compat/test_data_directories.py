@@ -57,7 +57,8 @@ def test_sample_opens_whole_and_takes_new_records(sample, tmp_path, new_node, fo
     stored_streams = expected.pop("streams", None)
     assert stored_streams or sample.parent.name == "v1" or "without-databases" in sample.name
     count = sum((tmp_path / name).exists() for name in WRITER_HOSTS)
-    mesh = Mesh(new_node, count, ["--trust-clock", "--retention-check-interval", "100ms"], segment_bytes="8MB")
+    options = ["--trust-clock", "--retention-check-interval", "100ms", "--default-replicas", "1"]
+    mesh = Mesh(new_node, count, options, segment_bytes="8MB")
     assert all(has_cleaner_copy(node.data) for node in mesh.nodes)
     if count > 1:
         mesh.nodes[0].options += ["--join", mesh.nodes[1].address]

@@ -143,13 +143,13 @@ def test_a_value_in_a_former_partition_counts_again(node, admin, name, watch):
 
 @pytest.mark.parametrize("new_partitions", [0, 1, 4])
 def test_all_keys_go_with_their_topic(node, admin, name, watch, new_partitions):
-    admin.create_topic(name, partitions=4)
+    admin.create_topic(name, partitions=4, config={"retention": "7d"})
     write(node, name, **dict.fromkeys("abcdefgh", "1"))
     watcher = watch(node)
     with watcher.away():
         admin.delete_topic(name)
         if new_partitions:
-            admin.create_topic(name, partitions=new_partitions)
+            admin.create_topic(name, partitions=new_partitions, config={"retention": "7d"})
     watcher.wait_for()
     watcher.wait_for_failure()
 
@@ -177,7 +177,7 @@ def test_an_older_disk_takes_writes_back(new_node, name, watch, tmp_path, later)
 
 def test_a_recovery_takes_the_lost_writes_back(new_node, name, watch):
     mesh = Mesh(lambda **named: new_node(name + named["name"]), 3).start()
-    mesh.create_topic(name, replicas=2, min_insync="1")
+    mesh.create_topic(name, replicas=2, min_insync="1", retention="7d")
     leader = mesh.leader(name)
     (follower,) = {mesh.named(each) for each in mesh.partition(name)["replicas"]} - {leader}
     (third,) = set(mesh.running()) - {leader, follower}

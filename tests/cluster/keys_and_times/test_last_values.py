@@ -43,7 +43,7 @@ def test_get_list_and_delete_hold_through_a_restart(node, settings):
             "dev/3/t\t4953",
         ]
         assert len(sedge.lines("kv", "list", "t")) == 49
-        if settings:
+        if settings == TABLE:
             sedge.run("topic", "compact", "t")
         node.restart()
 

@@ -36,7 +36,7 @@ def test_a_publisher_is_read_once_through_a_stop_a_kill_and_a_pause(new_node, so
         runner.process.send_signal(signal.SIGCONT) if runner.running() else runner.start()
         mesh.wait_together()
         mesh.wait_in_sync("t", 3)
-    wait_until(lambda: any("taken the entry over" in each for each in health(runner, "zmq_skipping")), "a notice")
+    wait_until(lambda: any("taken the entry over" in each for each in health(runner, "zmq_dropping")), "a loss")
     values = publish_until_stored(runner)
     assert len(values) == len(set(values))
 
