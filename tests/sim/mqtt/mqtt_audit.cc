@@ -86,8 +86,16 @@ void audit_watcher(MqttWorld& world, const ModelWatcher& watcher, const std::str
     }
 }
 
-// A fetch that the faults have lost holds the first message up until its time-out.
-std::map<std::string, std::string> read_retained(MqttWorld& world, bool expects_some) {
+std::size_t count_messages(MqttWorld& world) {
+    std::size_t count = 0;
+    for (const std::string topic : kMessageTopics) count += world.read_all(topic).size();
+    return count;
+}
+
+// A fetch that the faults have lost holds the first message up until its time-out. nullopt if the topics have more than
+// `stored` records by now: a device has connected again, and the subscriber has rightly got its news.
+std::optional<std::map<std::string, std::string>> read_retained(MqttWorld& world, bool expects_some,
+                                                                std::size_t stored) {
     std::map<std::string, std::string> retained;
     std::string surplus;
     bool is_done = false;
@@ -107,23 +115,26 @@ std::map<std::string, std::string> read_retained(MqttWorld& world, bool expects_
     socket->send(mq::Unsubscribe{2, {"#"}});
     require(world.until([&] { return is_done; }), "a new subscriber is served");
     socket->vanish();
+    if (!surplus.empty() && count_messages(world) > stored) return std::nullopt;
     if (!surplus.empty()) violated("beside the retained messages, a new subscriber gets " + surplus);
     return retained;
 }
 
 // Of a device that has died, an unacknowledged message may be retained although its record is not stored.
-void audit_retained(MqttWorld& world, const DeviceStreams& streams, const Payloads& log) {
+bool audit_retained(MqttWorld& world, const DeviceStreams& streams, const Payloads& log, std::size_t stored) {
     const auto is_retained = [](const auto& each) { return !each.first.starts_with("t/") && !each.second.empty(); };
-    std::map<std::string, std::string> retained = read_retained(world, std::ranges::any_of(log, is_retained));
+    auto retained = read_retained(world, std::ranges::any_of(log, is_retained), stored);
+    if (!retained) return false;
     for (const auto& [topic, payloads] : log) {
         if (topic.starts_with("t/") || payloads.empty()) continue;
-        const std::string& got = retained[topic];
+        const std::string& got = (*retained)[topic];
         const bool is_unacknowledged = topic.starts_with("r/") && topic.ends_with('1') && !got.empty() &&
                                        std::stoull(got) > streams.at(topic).acknowledged;
         if (got != payloads.back() && !is_unacknowledged && !world.around.unconfirmed_retained.contains({topic, got}))
             violated("the retained message of " + topic + " is '" + got + "', not '" + payloads.back() + "'");
         world.time.mark("retained messages checked");
     }
+    return true;
 }
 
 }  // namespace
@@ -131,8 +142,10 @@ void audit_retained(MqttWorld& world, const DeviceStreams& streams, const Payloa
 void audit_mqtt(MqttWorld& world, const DeviceStreams& streams, const std::list<ModelDevice>& devices,
                 const std::list<ModelWatcher>& watchers) {
     Payloads log;
+    std::size_t stored = 0;
     for (const std::string topic : kMessageTopics) {
         const std::vector<LoggedRecord> records = world.read_all(topic);
+        stored += records.size();
         for (const ModelWatcher& watcher : watchers) audit_watcher(world, watcher, topic, records);
         for (const LoggedRecord& record : records) {
             log[record.key].push_back(record.value);
@@ -142,7 +155,15 @@ void audit_mqtt(MqttWorld& world, const DeviceStreams& streams, const std::list<
     order_by_auditor(world, log);
     for (const auto& [topic, stream] : streams) audit_stream(world, topic, stream, log[topic]);
     for (const ModelDevice& device : devices) audit_wills(world, device, log["w/" + device.name()]);
-    audit_retained(world, streams, log);
+    while (!audit_retained(world, streams, log, stored)) {
+        stored = 0;
+        for (const std::string topic : kMessageTopics) {
+            for (const LoggedRecord& record : world.read_all(topic)) {
+                ++stored;
+                if (std::ranges::count(log[record.key], record.value) == 0) log[record.key].push_back(record.value);
+            }
+        }
+    }
 }
 
 }  // namespace sedge::sim

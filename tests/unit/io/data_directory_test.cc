@@ -142,7 +142,7 @@ TEST_CASE("a start brings both copies of the identity to version 3, also after a
 TEST_CASE("a directory of a newer release is refused as such, and left alone", "[data_directory]") {
     Temporary temporary;
     REQUIRE(DataDirectory::open(temporary.data(), "n").ok());
-    const std::string newer = with_identity_crc("sedge-node 5\nwho knows\n");
+    const std::string newer = with_identity_crc("sedge-node 6\nwho knows\n");
     const char* const name = GENERATE("identity", "identity.copy");
     write(temporary.file(name), newer);
     const auto directory = DataDirectory::open(temporary.data(), "n");

@@ -73,7 +73,9 @@ TEST_CASE("a partition without any in-sync replica waits until the loss is accep
     for (std::size_t i = 0; i < 3; ++i) mesh.start(i);
     REQUIRE(mesh.until([&] { return mesh.in_sync(3) && mesh.view(asked, "t")->high_watermark > lost_from; }, 60'000));
     CHECK(MeshShell::error(mesh.ask(asked, fetch_request("t", lost_from.value))) == ErrorCode::damaged);
-    CHECK(body_of<ClusterHealthResponse>(mesh.ask(asked, ClusterHealthRequest{})).healthy);
+    CHECK_FALSE(body_of<ClusterHealthResponse>(mesh.ask(asked, ClusterHealthRequest{})).healthy);
+    REQUIRE(MeshShell::error(mesh.ask(asked, AcknowledgeLossesRequest{{}, true})) == ErrorCode::ok);
+    CHECK(mesh.until([&] { return body_of<ClusterHealthResponse>(mesh.ask(asked, ClusterHealthRequest{})).healthy; }));
 }
 
 TEST_CASE("a recovery that nobody can agree to is given up, and does not happen later", "[broker_recover]") {
