@@ -13,7 +13,7 @@ if(fuse3_FOUND)
 endif()
 
 # Short ones that cover most of the code run under the sanitizers too.
-set(sanitized start_and_stop fault_20_hostile_frames)
+set(sanitized start_and_stop fault_20_hostile_frames losses waiting_retention)
 
 # scripts/test runs several integration tests at a time. These run alone: they need idle cores, saturate the cores or the
 # kernel's socket buffers, or use ports that free_base_port() has not reserved.
