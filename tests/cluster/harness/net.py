@@ -73,7 +73,8 @@ class Net:
         """The node runs at this place from now on."""
         node.address = f"{SUBNET}.{place + 1}:{PORT}"
         node.prefix = ["ip", "netns", "exec", self.space(place)]
-        node.environment["SEDGE_OPEN"] = "true"
+        if hasattr(node, "environment"):  # Mosquitto has none
+            node.environment["SEDGE_OPEN"] = "true"
         return node
 
     def cut(self, place):
