@@ -89,6 +89,12 @@ Status RestoreRun::prepare_topics() {
 }
 
 // The topic first gets its own settings, so that the mesh rejects wrong ones before any record is sent.
+// A node of release 0.4 does not know that key. True if the request is worth repeating.
+bool drop_automatic(TopicPlan& topic, const Status& refusal) {
+    const auto is_automatic = [](const auto& setting) { return setting.first == kAutomatic; };
+    return refusal.code == ErrorCode::invalid_config && std::erase_if(topic.config, is_automatic) != 0;
+}
+
 Status RestoreRun::prepare(TopicPlan& topic) {
     if (topic.stage == TopicPlan::Stage::begun) return {};
     const TopicCopy& copy = manifest_.copies[topic.copy];
@@ -100,10 +106,7 @@ Status RestoreRun::prepare(TopicPlan& topic) {
     const auto made = topic.stage == TopicPlan::Stage::missing
                           ? admin_.create_topic({copy.name, partitions, topic.replicas, topic.config})
                           : admin_.alter_topic(copy.name, topic.config);
-    // A node of release 0.4 does not know that key.
-    const auto is_automatic = [](const auto& setting) { return setting.first == kAutomatic; };
-    if (!made.ok() && made.status().code == ErrorCode::invalid_config && std::erase_if(topic.config, is_automatic) != 0)
-        return prepare(topic);
+    if (!made.ok() && drop_automatic(topic, made.status())) return prepare(topic);
     if (!made.ok()) return made.status();
     topic.id = made->id;
     TopicConfig config = restoring_config(manifest_, topic.copy);
@@ -300,7 +303,9 @@ void RestoreRun::finish_topics() {
     ParallelWork work(context_, "configuring", "topics");
     work.run(plan_.topics.size(), [&](std::size_t i) {
         const std::string& name = manifest_.copies[plan_.topics[i].copy].name;
-        const auto altered = admin_.alter_topic(name, plan_.topics[i].config);
+        auto altered = admin_.alter_topic(name, plan_.topics[i].config);
+        if (!altered.ok() && drop_automatic(plan_.topics[i], altered.status()))
+            altered = admin_.alter_topic(name, plan_.topics[i].config);
         if (altered.ok()) return;
         report_.problem("topic '" + name + "' does not have its own settings yet", altered.status());
         work.cancel();
