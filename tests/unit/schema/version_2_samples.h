@@ -75,6 +75,10 @@ inline CreateLinkRequest sample_extended_link() {
             {"password", "", "", "", "proxy's", ""}};
 }
 
+inline ZmqDefinition sample_subscribing_entry() {
+    return {"feed", true, "sub", true, "tcp://meter:5555", "readings", {"a"}, {{"subscribe", "x"}, {"subscribe", "y"}}};
+}
+
 inline Named<RequestBody> version_2_requests() {
     const PartitionIndex third{3};
     const std::vector<NamedPartition> partitions{{"alarms", third}, {"t", {}}};
@@ -125,15 +129,7 @@ inline Named<RequestBody> version_2_requests() {
         {"find_mqtt_topic", FindMqttTopicRequest{"plant/valve", true}},
         {"read_mqtt_retained", ReadMqttRetainedRequest{"plant/#", Offset{7}}},
         {"watch_topics", WatchTopicsRequest{{"plant"}, 7, 60000}},
-        {"add_zmq_entry", AddZmqEntryRequest{{"feed",
-                                              true,
-                                              "sub",
-                                              true,
-                                              "tcp://meter:5555",
-                                              "readings",
-                                              {"a"},
-                                              {{"subscribe", "x"}, {"subscribe", "y"}}},
-                                             true}},
+        {"add_zmq_entry", AddZmqEntryRequest{sample_subscribing_entry(), true}},
         {"remove_zmq_entry", RemoveZmqEntryRequest{"feed"}},
         {"list_zmq_entries", ListZmqEntriesRequest{true}},
         {"report_site", ReportSiteRequest{{"ab12", "sedge 0.4.0", 60'000, {"disk_full"}, true, 5, 500, 1, 1'000}, 20}},
