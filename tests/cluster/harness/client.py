@@ -86,7 +86,6 @@ class Client:
             # A mesh that has just formed puts off some changes of topics for a moment.
             if api not in ("create_topic", "alter_topic") or "about to raise" not in answer.fields.get("message", ""):
                 return answer.check()
-            time.sleep(0.02)
             wanted = self.send(api, body, **fields)
 
     def create_topic(self, topic, partitions=1, **config):
