@@ -18,6 +18,7 @@ from link_support import (
     wait_stored,
     write,
 )
+from loss_support import losses, wait_for_loss
 from uplink_proxy import UplinkProxy
 
 
@@ -192,8 +193,9 @@ def test_a_backlog_beyond_the_disk_budget_is_a_gap_on_both_sides(new_node, hub, 
     uplink.restore()
     expect(hub, "t", values[:1] + values[start:])
     wait_for_link(site, "up", lambda link: link["gaps"]["records"] == start - 1, "the gap")
-    assert str(start - 1) in wait_until(lambda: Sedge(site).advice("link_gap"), "the site's health problem")
-    assert str(start - 1) in wait_until(lambda: Sedge(hub).advice("copy_gap"), "the hub's health problem")
+    for node, kind in ((site, "link_gap"), (hub, "copy_gap")):
+        assert wait_for_loss(node, kind) and Sedge(node).advice(kind)
+        wait_until(lambda node=node, kind=kind: losses(node, kind)[0]["records"] == start - 1, "all are counted")
 
 
 def test_memory_does_not_grow_with_the_backlog(site, hub):
