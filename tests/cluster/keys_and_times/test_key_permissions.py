@@ -238,7 +238,7 @@ def test_a_link_copies_only_the_keys_of_its_user(new_node, keys):
     Sedge(hub).run("acl", "remove", "site", "manage", "--topic", "*")
     allow_own_keys(hub, "*")
     for node, topic in ((hub, "orders"), (hub, "readings"), (site, "readings")):
-        Sedge(node).run("topic", "create", topic)
+        Sedge(node).run("topic", "create", topic, "-c", "retention=7d")
     for key in ("dev/other/a", "dev/site/a"):
         Sedge(hub).run("kv", "put", "orders", key, "x")
     Sedge(site).run("kv", "put", "readings", "dev/site/t", "x")
