@@ -17,7 +17,7 @@ class SharedKeys:
         self.estate, self.hub, self.draw = estate, estate.hub, estate.draw
         self.count = 0
         self.hub.create_topic("shared", cleanup="compact")
-        self.hub.create_topic("orders")
+        self.hub.create_topic("orders", retention="7d")
         self.hub.sedge.run("topic", "create", "counter", "-c", "cleanup=compact", "-c", "partitions_fixed=true")
         self.hub.sedge.run("kv", "put", "counter", "n", 0, "--if-absent")
         self.hub.sedge.run("acl", "allow", "*", "read", "--topic", "orders", "--key", "for/{user}/#")
