@@ -196,7 +196,8 @@ target_compile_options(sedge-defaults-sim PRIVATE ${SEDGE_SIMULATED_OPTIONS})
 target_link_libraries(sedge-defaults-sim PRIVATE sedge_link_world Threads::Threads)
 sedge_test(NAME sim.defaults COMMAND sedge-defaults-sim --seeds 150 --marks)
 sedge_test(NAME sim.defaults_planted_bugs COMMAND sedge-defaults-sim --prove --seeds 150)
-set_tests_properties(sim.defaults sim.defaults_planted_bugs PROPERTIES TIMEOUT 600 LABELS "sim")
+sedge_test(NAME sim.defaults_gap_on_full_disk COMMAND sedge-defaults-sim --seed 1248)
+set_tests_properties(sim.defaults sim.defaults_planted_bugs sim.defaults_gap_on_full_disk PROPERTIES TIMEOUT 600 LABELS "sim")
 
 # Sites that enrol at one such mesh.
 add_executable(sedge-invitations-sim invitations/invitations_main.cc invitations/invitations_run.cc)

@@ -46,6 +46,8 @@ void Losses::report(Now now, LossReport report) {
     const bool is_new = earlier == waiting_.end();
     report.from = std::max(report.from, is_new ? counted->second : earlier->second.to);
     if (is_event) report.to = report.from + std::max<std::uint64_t>(loss.records, 1);
+    // A group may be moving past a gap that has waited for space on the disk.
+    if (!is_new && loss.kind == "group_gap") next_store_ms_ = 0;
     if (report.to <= report.from || (is_new && is_full())) return;
     if (!is_new) report.from -= earlier->second.to - earlier->second.from;
     limit_texts(loss);
