@@ -1,10 +1,14 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 file(STRINGS schema/version.h software REGEX "kSoftware")
 string(REGEX MATCH "[0-9]+[.][0-9]+[.][0-9]+" version "${software}")
 project(sedge VERSION ${version} LANGUAGES CXX)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS schema/version.h)
 
-set(CMAKE_CXX_STANDARD 20)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16)
+    message(FATAL_ERROR "Sedge needs GCC 16 or later, and ${CMAKE_CXX_COMPILER} is GCC ${CMAKE_CXX_COMPILER_VERSION}")
+endif()
+set(CMAKE_CXX_STANDARD 23)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 if(PROJECT_IS_TOP_LEVEL)
@@ -23,8 +27,6 @@ set(SEDGE_SIMULATED_OPTIONS "" CACHE STRING "Extra compiler options for the code
 
 find_package(PkgConfig REQUIRED)
 find_package(Threads REQUIRED)
-# From its cache CMake 3.25 gives libzmq's options in another order, and a new source file would recompile its users.
-unset(__pkg_config_checked_zmq CACHE)
 pkg_check_modules(zmq REQUIRED IMPORTED_TARGET libzmq)
 pkg_check_modules(zstd REQUIRED IMPORTED_TARGET libzstd)
 pkg_check_modules(lz4 REQUIRED IMPORTED_TARGET liblz4)
@@ -55,7 +57,7 @@ if(PROJECT_IS_TOP_LEVEL)
     target_compile_options(sedge_options INTERFACE -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion
         -Wnon-virtual-dtor -Wold-style-cast)
     # Only with the compilers that Sedge is tested with: another one's new warning must not stop a user's build.
-    if("${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 12|GNU 16|Clang 14)[.]")
+    if("${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 16|Clang 22)[.]")
         target_compile_options(sedge_options INTERFACE -Werror)
     endif()
 else()
@@ -66,15 +68,16 @@ target_compile_options(sedge_options INTERFACE -fno-strict-aliasing)
 # The same program wherever it is built: no path of this machine in it, and one compiler cache for all clones.
 target_compile_options(sedge_options INTERFACE -fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-    # g++ 12 sees overflows and broken bounds in std::vector's own copies at -O2 that are not there (GCC bugs 105329, 105651).
+    # g++ sees overflows and broken bounds in std::vector's own copies at -O2 that are not there (GCC bugs 105329, 105651).
     target_compile_options(sedge_options INTERFACE -Wno-stringop-overflow -Wno-array-bounds -Wno-restrict)
+    # By default g++ spends a tenth of a batch's time on collecting garbage. This lets it wait until it has 1 GB.
+    target_compile_options(sedge_options INTERFACE --param=ggc-min-heapsize=524288)
 endif()
 if(CMAKE_SIZEOF_VOID_P EQUAL 4)
     # Disks, files and inode numbers exceed 32 bits. The note about an ABI change in g++ 7 does not concern us.
     target_compile_definitions(sedge_options INTERFACE _FILE_OFFSET_BITS=64)
     target_compile_options(sedge_options INTERFACE -Wno-psabi)
-    # Otherwise stat() fails for a file that a wrong clock has dated after 2038. Debian 12's libraries keep the short
-    # time_t, so none may be passed to them. A parent project chooses for itself.
+    # Otherwise stat() fails for a file that a wrong clock has dated after 2038. A parent project chooses for itself.
     if(PROJECT_IS_TOP_LEVEL)
         target_compile_definitions(sedge_options INTERFACE _TIME_BITS=64)
     endif()
@@ -85,7 +88,7 @@ endif()
 function(sedge_precompile target)
     if(PROJECT_NAME STREQUAL CMAKE_PROJECT_NAME AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
         target_precompile_headers(${target} PRIVATE <algorithm> <deque> <functional> <map> <memory> <set> <unordered_map>
-            <schema/record_batch.h> <schema/request.h> <schema/response.h> ${ARGN})
+            <schema/record_batch.h> <schema/request.h> <schema/response.h> <schema/util/format.h> ${ARGN})
     endif()
 endfunction()
 

@@ -167,7 +167,7 @@ std::vector<Result<TopicInfo>> Admin::describe_topics(const std::vector<std::str
 }
 
 Result<std::vector<TopicInfo>> Admin::list_topics() {
-    // In pages, since all topics of a large mesh do not fit one frame. Older nodes ignore `after` and send all at once.
+    // In pages, since all topics of a large mesh do not fit one frame.
     std::vector<TopicInfo> topics;
     for (bool has_more = true; has_more;) {
         const std::string after = topics.empty() ? std::string() : topics.back().name;

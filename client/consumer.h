@@ -45,7 +45,7 @@ struct ConsumerOptions {
     bool follows_new_log = false;
     // committed: no aborted records, and none from the first record of an open transaction on until it has ended.
     Isolation isolation = Isolation::committed;
-    // Only these records are delivered; the nodes leave out the others. It needs nodes of release 0.3.
+    // Only these records are delivered; the nodes leave out the others.
     RecordFilter filter{};
 };
 

@@ -9,6 +9,7 @@
 #include "client/consume/key_listing.h"
 #include "client/net/connection.h"
 #include "schema/keys/key_writes.h"
+#include "schema/util/format.h"
 
 namespace sedge {
 namespace {
@@ -75,9 +76,9 @@ Result<GetKeyResponse> KeyValues::Impl::prepare(std::string_view topic, ByteView
 KeyChange KeyValues::Impl::change(std::string_view topic, ByteView key, std::optional<ByteView> value,
                                   const KeyCondition& condition) {
     if (key.size() > limits::kMaxLookupKeyBytes && (value || !condition.empty()))
-        return {{ErrorCode::record_too_large, "the key has " + std::to_string(key.size()) +
-                                                  " bytes, but a get takes at most " +
-                                                  std::to_string(limits::kMaxLookupKeyBytes) + "; use a shorter key"}};
+        return {{ErrorCode::record_too_large,
+                 formatted("the key has {} bytes, but a get takes at most {}; use a shorter key", key.size(),
+                           limits::kMaxLookupKeyBytes)}};
     const Result<GetKeyResponse> found = prepare(topic, key, !value, condition);
     if (!found.ok()) return {found.status()};
     const Result<KeyWrite> plan = plan_key_write(key, condition, *found);
@@ -105,7 +106,7 @@ KeyChange KeyValues::Impl::write(std::string_view topic, const RecordView& recor
     batch.add(record.timestamp_ms, record.key, record.value);
     if (batch.size_bytes() > limits::kMaxBatchBytes)
         return {{ErrorCode::record_too_large,
-                 "a key and its value have at most " + std::to_string(limits::kMaxBatchBytes) + " bytes"}};
+                 formatted("a key and its value have at most {} bytes", limits::kMaxBatchBytes)}};
     ProduceRequest request;
     request.topic = topic;
     request.partition = partition;

@@ -1,9 +1,9 @@
-# core: the pure state machine. It links schema and nothing else, so a call of zmq, lmdb or a thread does not link.
+# core: the pure state machine. It links only schema and, for a hash, libsodium, so a call of zmq, lmdb or a thread does not link.
 file(GLOB_RECURSE core_sources CONFIGURE_DEPENDS core/*.cc)
 add_library(sedge_core STATIC ${core_sources})
 target_compile_options(sedge_core PRIVATE ${SEDGE_SIMULATED_OPTIONS})
-target_link_libraries(sedge_core PUBLIC sedge_options sedge_schema)
-sedge_precompile(sedge_core <node/core/base/core_context.h> <node/core/base/effects.h>)
+target_link_libraries(sedge_core PUBLIC sedge_options sedge_schema PRIVATE PkgConfig::sodium)
+sedge_precompile(sedge_core <node/core/base/core_context.h> <node/core/base/effects.h> <ranges>)
 
 # gateway: other protocols as native requests. As pure as the core, and independent of it.
 file(GLOB_RECURSE gateway_sources CONFIGURE_DEPENDS gateway/*.cc)

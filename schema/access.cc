@@ -5,6 +5,7 @@
 #include "schema/limits.h"
 #include "schema/mqtt/topic_names.h"
 #include "schema/request.h"
+#include "schema/util/format.h"
 
 namespace sedge {
 namespace {
@@ -30,9 +31,7 @@ Status check_verifier(const ScramVerifier& verifier) {
     const auto broken = [&](const std::string& rule) {
         return Status{ErrorCode::bad_request, "a " + std::string(to_string(verifier.mechanism)) + " verifier " + rule};
     };
-    const auto range = [](std::size_t from, std::size_t to) {
-        return std::to_string(from) + " to " + std::to_string(to);
-    };
+    const auto range = [](std::size_t from, std::size_t to) { return formatted("{} to {}", from, to); };
     const bool is_imported = verifier.mechanism == ScramMechanism::mosquitto;
     const std::uint32_t least_iterations = is_imported ? 0 : limits::kMinScramIterations;
     const std::uint32_t most_iterations = is_imported ? limits::kMaxImportedIterations : limits::kMaxScramIterations;
@@ -45,7 +44,7 @@ Status check_verifier(const ScramVerifier& verifier) {
     }
     const std::size_t key_bytes = kScramKeyBytes.at(static_cast<std::size_t>(verifier.mechanism));
     if (verifier.stored_key.size() != key_bytes || verifier.server_key.size() != key_bytes) {
-        return broken("has a stored_key and a server_key of " + std::to_string(key_bytes) + " bytes each");
+        return broken(formatted("has a stored_key and a server_key of {} bytes each", key_bytes));
     }
     return {};
 }
@@ -77,8 +76,10 @@ Status check_user_name(std::string_view name) {
         std::all_of(name.begin(), name.end(), is_allowed)) {
         return {};
     }
-    return {ErrorCode::bad_request, "a user name has 1 to " + std::to_string(limits::kMaxUserNameBytes) +
-                                        " of the characters a-z A-Z 0-9 . _ - @ : and starts with a letter or a digit"};
+    return {
+        ErrorCode::bad_request,
+        formatted("a user name has 1 to {} of the characters a-z A-Z 0-9 . _ - @ : and starts with a letter or a digit",
+                  limits::kMaxUserNameBytes)};
 }
 
 Status check_pattern(std::string_view pattern) {
@@ -96,8 +97,8 @@ Status check_permission(const Permission& permission) {
         return {ErrorCode::bad_request, "a key filter limits only reading or writing a topic"};
     if (Status status = check_key_filter(permission.key); !status.ok()) return status;
     if (permission.key.size() > limits::kMaxPermissionKeyBytes) {
-        return {ErrorCode::bad_request, "the key filter of a permission has at most " +
-                                            std::to_string(limits::kMaxPermissionKeyBytes) + " bytes"};
+        return {ErrorCode::bad_request,
+                formatted("the key filter of a permission has at most {} bytes", limits::kMaxPermissionKeyBytes)};
     }
     for (mqtt::TopicLevels levels(permission.key); !levels.is_done();) {
         const std::string_view level = levels.next();

@@ -25,7 +25,6 @@ struct RemoteAddress {
 };
 RemoteAddress split_remote(std::string_view remote);
 
-// All of it needs release 0.3.
 struct RemoteOptions {
     std::string user{};          // at another system; at a mesh, the name under which the invitation enrols the link
     std::string client_id{};     // MQTT's client id, or Kafka's transactional id; empty: from the mesh and the link

@@ -7,6 +7,7 @@
 #include "schema/record_filter.h"
 #include "schema/remote/remote_rules.h"
 #include "schema/topics/topic_pattern.h"
+#include "schema/util/format.h"
 #include "schema/util/printable.h"
 #include "schema/util/utf8.h"
 #include "schema/z85.h"
@@ -26,7 +27,7 @@ std::string link_quote(std::string_view text) {
 
 Status check_link_remotes(const std::vector<std::string>& remotes) {
     if (remotes.empty() || remotes.size() > limits::kMaxLinkRemotes)
-        return bad_link("a link needs 1 to " + std::to_string(limits::kMaxLinkRemotes) + " remote addresses");
+        return bad_link(formatted("a link needs 1 to {} remote addresses", limits::kMaxLinkRemotes));
     const RemoteAddress first = split_remote(remotes.front());
     for (const std::string_view remote : remotes) {
         const RemoteAddress address = split_remote(remote);
@@ -46,8 +47,8 @@ Status check_link_remotes(const std::vector<std::string>& remotes) {
 Status check_link_patterns(const LinkDefinition& link) {
     const std::size_t count = link.push.size() + link.pull.size();
     if (count == 0 || count > limits::kMaxLinkPatterns) {
-        return bad_link("a link needs 1 to " + std::to_string(limits::kMaxLinkPatterns) +
-                        " topics or patterns to push or to pull");
+        return bad_link(
+            formatted("a link needs 1 to {} topics or patterns to push or to pull", limits::kMaxLinkPatterns));
     }
     for (const auto* patterns : {&link.push, &link.pull}) {
         if (patterns == &link.pull && remote_kind_of(link) == RemoteKind::mqtt) break;
@@ -103,8 +104,7 @@ Status check_link_loop(const LinkDefinition& link) {
 
 Status check_link_priorities(const LinkDefinition& link) {
     if (link.topic_priorities.size() > limits::kMaxLinkPatterns)
-        return bad_link("priority: at most " + std::to_string(limits::kMaxLinkPatterns) +
-                        " patterns may have their own");
+        return bad_link(formatted("priority: at most {} patterns may have their own", limits::kMaxLinkPatterns));
     std::uint32_t highest = link.priority;
     for (const TopicPriority& each : link.topic_priorities) {
         if (const Status status = check_subscription(each.pattern); !status.ok())
@@ -140,8 +140,8 @@ Status check_link(const LinkDefinition& link) {
         if (!status.ok()) return status;
     }
     if (link.rate != 0 && link.rate < limits::kMinLinkRate) {
-        return bad_link("rate: the least is " + std::to_string(limits::kMinLinkRate) +
-                        " bytes per second; write a unit, as in 50KB, or 0 for no limit");
+        return bad_link(formatted("rate: the least is {} bytes per second; write a unit, as in 50KB, or 0 for no limit",
+                                  limits::kMinLinkRate));
     }
     if (link.compression != "zstd" && link.compression != "lz4" && link.compression != "none")
         return bad_link("compression: must be zstd, lz4 or none");

@@ -60,7 +60,7 @@ struct DeletedSource {
     bool operator==(const DeletedSource&) const = default;
 };
 
-// What the mesh remembers of a link beside its owner's choices. It needs feature level 4, and outlives a replacement.
+// What the mesh remembers of a link beside its owner's choices. It outlives a replacement.
 struct LinkMemory {
     std::string mesh_id{};        // of the mesh when the link was created; empty if an earlier release did that
     std::string session_mesh{};   // stands for `mesh_id` in the MQTT client id, if the mesh was restored
@@ -108,31 +108,12 @@ struct LinkDefinition {
     std::uint64_t every_ms = 0;       // records are gathered for so long; 0: they go at once
 
     bool operator==(const LinkDefinition&) const = default;
-
-    // A structured binding has the fields of release 0.2.
-    static constexpr auto bound_fields(auto& link) {
-        return std::tie(link.name, link.remotes, link.push, link.pull, link.as, link.rate, link.priority,
-                        link.topic_priorities, link.keep_until_sent, link.compression, link.paused,
-                        link.remote_mesh_key, link.public_key, link.id, link.created_ms);
-    }
-    template <std::size_t Index>
-    constexpr auto& get() & {
-        return std::get<Index>(bound_fields(*this));
-    }
-    template <std::size_t Index>
-    constexpr const auto& get() const& {
-        return std::get<Index>(bound_fields(*this));
-    }
-    template <std::size_t Index>
-    constexpr auto&& get() && {
-        return std::move(get<Index>());
-    }
 };
 
 inline RemoteKind remote_kind_of(const LinkDefinition& link) {
     return link.remotes.empty() ? RemoteKind::sedge : split_remote(link.remotes.front()).kind;
 }
-// True if a node of release 0.2 would run the link wrongly. create_link is then sent as "create_extended_link".
+// True if create_link is sent as "create_extended_link".
 inline bool is_extended(const LinkDefinition& link) {
     return link.keep_alive_ms != 0 || link.every_ms != 0 || !link.keys.empty() || link.remote != RemoteOptions{} ||
            remote_kind_of(link) != RemoteKind::sedge;
@@ -193,8 +174,6 @@ struct LinkTopicStatus {
     LinkGaps gaps{};
     std::optional<LinkStall> stall{};
     std::vector<LinkPartitionStatus> partitions{};  // `keep_until_sent` holds all of a partition that is missing here
-    // The topic is compacted and copied both ways, but the far mesh is too old to settle concurrent writes.
-    bool may_diverge = false;
     bool operator==(const LinkTopicStatus&) const = default;
 };
 
@@ -301,9 +280,3 @@ struct ListLinksResponse {
 };
 
 }  // namespace sedge
-
-template <>
-struct std::tuple_size<sedge::LinkDefinition> : std::integral_constant<std::size_t, 15> {};
-template <std::size_t Index>
-struct std::tuple_element<Index, sedge::LinkDefinition>
-    : std::remove_reference<decltype(std::declval<sedge::LinkDefinition&>().get<Index>())> {};

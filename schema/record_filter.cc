@@ -1,6 +1,7 @@
 #include "schema/record_filter.h"
 
 #include "schema/mqtt/topic_names.h"
+#include "schema/util/format.h"
 #include "schema/util/printable.h"
 
 namespace sedge {
@@ -9,8 +10,7 @@ Status check_key_filter(std::string_view filter) {
     if (filter.empty()) return {ErrorCode::bad_request, "a key filter must not be empty; '#' matches every key"};
     const std::string name = "the key filter '" + printable(excerpt(filter)) + "'";
     if (filter.size() > limits::kMaxKeyFilterBytes) {
-        return {ErrorCode::bad_request,
-                name + " has more than " + std::to_string(limits::kMaxKeyFilterBytes) + " bytes"};
+        return {ErrorCode::bad_request, formatted("{} has more than {} bytes", name, limits::kMaxKeyFilterBytes)};
     }
     const auto problem = mqtt::has_wildcard(filter) ? mqtt::topic_filter_problem(filter) : std::nullopt;
     return problem ? Status{ErrorCode::bad_request, name + " is invalid: " + std::string(*problem)} : Status{};
@@ -18,9 +18,9 @@ Status check_key_filter(std::string_view filter) {
 
 Status check_key_filters(const std::vector<std::string>& filters) {
     if (filters.size() > limits::kMaxKeyFilters) {
-        return {ErrorCode::bad_request, "at most " + std::to_string(limits::kMaxKeyFilters) +
-                                            " key filters are allowed, not " + std::to_string(filters.size()) +
-                                            "; '+' and '#' match many keys at once"};
+        return {ErrorCode::bad_request,
+                formatted("at most {} key filters are allowed, not {}; '+' and '#' match many keys at once",
+                          limits::kMaxKeyFilters, filters.size())};
     }
     for (const std::string& each : filters) {
         if (Status status = check_key_filter(each); !status.ok()) return status;

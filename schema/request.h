@@ -31,6 +31,7 @@
 #include "schema/links.h"
 #include "schema/losses.h"
 #include "schema/many_partitions.h"
+#include "schema/message_body.h"
 #include "schema/mqtt_clients.h"
 #include "schema/mqtt_retained.h"
 #include "schema/mqtt_rules.h"
@@ -227,7 +228,7 @@ struct RemovePermissionRequest {
     std::string_view key{};
 };
 
-using RequestBody =
+using RequestVariant =
     std::variant<HelloRequest, MetadataRequest, CreateTopicRequest, AlterTopicRequest, DeleteTopicRequest,
                  DescribeTopicRequest, ProduceRequest, FetchRequest, ListOffsetsRequest, ClusterInfoRequest,
                  ClusterHealthRequest, RecoverTopicRequest, GroupHeartbeatRequest, CommitOffsetsRequest, ListGroupsRequest,
@@ -247,6 +248,7 @@ using RequestBody =
                  ListSitesRequest, ListMqttClientsRequest, ConsumerHeartbeatRequest, DescribeMembersRequest,
                  ListLossesRequest, AcknowledgeLossesRequest, NotePositionsRequest, FindSlowestGroupsRequest,
                  ExportLinksRequest, RestoreLinkRequest, RestoreZmqEntryRequest, ResumeZmqEntryRequest>;
+using RequestBody = MessageBody<RequestVariant>;
 
 struct Request {
     std::uint64_t correlation_id = 0;

@@ -33,8 +33,6 @@ struct RequestStamp {
     std::uint64_t sent_after_ms = 0;
     std::uint32_t client = 0;   // a hash of the client's id and host, which tells senders without a name apart
     bool raises_epoch = false;  // of end_transaction: a producer that kept its epoch goes on in the next one (KIP-890)
-    // The node rejects a request that reaches its core after this time, as after a pause. 0: never.
-    std::uint64_t expires_ms = 0;
     // The core sets these two itself, for a request that names a group's member or uses a cursor of copies. See
     // node/core/access/member_owner.h.
     std::uint64_t user = 0;
@@ -56,7 +54,7 @@ struct RequestStamp {
 };
 
 // A Kafka client commits a leader epoch of its own choice, which means nothing to a native consumer. It is stored in
-// GroupOffset::last_epoch with this bit, from feature level 3 on, and only a stamped describe_group shows it.
+// GroupOffset::last_epoch with this bit, and only a stamped describe_group shows it.
 inline constexpr std::uint32_t kKafkaEpochBit = 1U << 31U;
 
 }  // namespace sedge

@@ -24,6 +24,7 @@
 #include "schema/links.h"
 #include "schema/losses.h"
 #include "schema/many_partitions.h"
+#include "schema/message_body.h"
 #include "schema/mqtt_clients.h"
 #include "schema/mqtt_retained.h"
 #include "schema/mqtt_rules.h"
@@ -120,7 +121,7 @@ struct FetchResponse {
     Offset end;
     Offset high_watermark;
     std::vector<PlainRecord> records;  // when plain was asked for
-    TopicId topic_id;                  // another one: the topic was deleted and made anew. Older nodes do not tell
+    TopicId topic_id;                  // another one: the topic was deleted and made anew
     // Only in the response to a request of version 2:
     std::optional<Offset> stable_end{};   // the last stable offset
     std::optional<Offset> next_offset{};  // where a plain fetch goes on; it lies behind offsets that hold no record
@@ -227,7 +228,6 @@ struct RemoveUserResponse {};
 struct ListUsersResponse {
     std::vector<UserInfo> users;
     bool more = false;  // further users follow: ask again with `after` set to the last name
-    bool needs_release_0_3 = false;  // an older backup would drop some of their rights, so it must not read this
     std::vector<std::uint64_t> ids{};  // with `with_ids`: for each of `users`, what tells it from others of its name
 };
 
@@ -237,7 +237,7 @@ struct ErrorResponse {
     std::optional<std::uint32_t> min_version, max_version;  // unsupported_version
 };
 
-using ResponseBody = std::variant<HelloResponse, MetadataResponse, TopicResponse, DeleteTopicResponse, ProduceResponse,
+using ResponseVariant = std::variant<HelloResponse, MetadataResponse, TopicResponse, DeleteTopicResponse, ProduceResponse,
                                   FetchResponse, ListOffsetsResponse, ClusterInfoResponse, ClusterHealthResponse,
                                   RecoverTopicResponse, GroupHeartbeatResponse, CommitOffsetsResponse, ListGroupsResponse,
                                   DescribeGroupResponse, DeleteGroupResponse, ErrorResponse, UserResponse,
@@ -249,6 +249,7 @@ using ResponseBody = std::variant<HelloResponse, MetadataResponse, TopicResponse
                                   ZmqEntriesResponse, ReportSiteResponse, SitesResponse, MqttClientsResponse,
                                   ConsumerHeartbeatResponse, DescribeMembersResponse, LossesResponse, SlowestGroupsResponse,
                                   ExportLinksResponse>;
+using ResponseBody = MessageBody<ResponseVariant>;
 
 struct Response {
     std::uint64_t correlation_id = 0;

@@ -6,7 +6,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tuple>
 #include <utility>
 #include <variant>
 
@@ -61,7 +60,7 @@ enum class ErrorCode : std::uint8_t {
     search_incomplete,     // a get has not found the key among the newest records of a topic that is not compacted
 };
 
-// Tells causes apart that share a code, so that no program has to read a message. Nodes before release 0.3 give none.
+// Tells causes apart that share a code, so that no program has to read a message.
 enum class ErrorReason : std::uint8_t {
     none,
     topic_permission,        // not_authorized: the kind of resource that the client lacks a permission for
@@ -95,14 +94,6 @@ struct Status {
 
     bool ok() const { return code == ErrorCode::ok; }
     bool operator==(const Status& other) const { return code == other.code && message == other.message; }
-
-    // A structured binding has the code and the message, as before there were reasons.
-    template <std::size_t Index>
-    constexpr auto& get() & { return std::get<Index>(std::tie(code, message)); }
-    template <std::size_t Index>
-    constexpr const auto& get() const& { return std::get<Index>(std::tie(code, message)); }
-    template <std::size_t Index>
-    constexpr auto&& get() && { return std::move(get<Index>()); }
 };
 
 // A value, or the reason why there is none. Check ok() first: value(), * and -> need a value, status() needs a failure; the wrong one throws
@@ -129,8 +120,3 @@ class [[nodiscard]] Result {
 };
 
 }  // namespace sedge
-
-template <>
-struct std::tuple_size<sedge::Status> : std::integral_constant<std::size_t, 2> {};
-template <std::size_t Index>
-struct std::tuple_element<Index, sedge::Status> : std::tuple_element<Index, std::tuple<sedge::ErrorCode, std::string>> {};

@@ -5,8 +5,11 @@ cached_compiler="$root/scripts/building/cached_compiler"  # also for a script th
 # Nodes that are started here have nothing to do with one that is installed on this machine, nor with its mesh.
 export SEDGE_CONFIG="${SEDGE_CONFIG:-/dev/null}"
 
-# The system's own python: it is the one that Debian's packages belong to, whatever comes first on PATH.
-python=/usr/bin/python3
+# scripts/setup installs the tests' libraries and the linters there.
+python="$root/.venv/bin/python"
+# clang takes GCC's standard library from there.
+GCC_INSTALL_DIR="$(realpath -m "$(g++ -print-libgcc-file-name 2>/dev/null)/..")"
+export GCC_INSTALL_DIR
 
 # Names, for a person who waits, what is being done.
 say() { printf '\n== %s\n' "$*"; }

@@ -5,6 +5,8 @@ else()
     set(fail_without_tests --warn NoTests)  # the default of version 3
 endif()
 
+set(SEDGE_PYTHON ${PROJECT_SOURCE_DIR}/.venv/bin/python)  # from scripts/setup
+
 # add_test(), which also notes the targets that scripts/test must build for the test: the command if it is a target,
 # those after NEEDS, and those in the folder's variable test_needs.
 function(sedge_test)

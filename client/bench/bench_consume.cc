@@ -1,5 +1,4 @@
 // `sedge bench consume`: batches are fetched, checked, and every record is visited.
-#include <fmt/format.h>
 
 #include <algorithm>
 #include <optional>
@@ -11,6 +10,7 @@
 #include "client/bench/bench_report.h"
 #include "schema/limits.h"
 #include "schema/record_batch.h"
+#include "schema/util/format.h"
 
 namespace sedge::cli {
 namespace {
@@ -187,7 +187,7 @@ int bench_consume(const Context& context, const BenchArguments& arguments) try {
     const auto filled = publish(mesh, *load, plan);
     if (!filled.ok()) return report_failure(context, "bench consume", filled.status(), context.nodes.front());
 
-    BenchReport report{"consume", fmt::format("consume, {} B records in batches of {} KB, checked and visited{}", plan.record_bytes, plan.batch_bytes >> 10,
+    BenchReport report{"consume", formatted("consume, {} B records in batches of {} KB, checked and visited{}", plan.record_bytes, plan.batch_bytes >> 10,
                                               arguments.library ? ", through libsedge" : ""),
                        with_wire("ROUTER to DEALER stream in 64 KB frames", wire_of(context)), Measure::mb_per_s, {}, {}};
     const bool reads_file = arguments.consume_limit == "log-stream" && !arguments.no_limit;

@@ -1,5 +1,4 @@
 // `sedge bench get` and `filter`: last values beside a round trip, and the node's filters beside a client's own.
-#include <fmt/format.h>
 
 #include <random>
 
@@ -11,6 +10,7 @@
 #include "client/consumer.h"
 #include "client/key_values.h"
 #include "client/producer.h"
+#include "schema/util/format.h"
 
 namespace sedge::cli {
 namespace {
@@ -20,7 +20,7 @@ constexpr std::uint64_t kDefaultFilteredBytes = 1'000'000'000, kFilteredDevices 
 constexpr std::uint64_t kBenchHourMs = 3'600'000, kFilteredHours = 240, kFirstBenchTimeMs = 1'700'000'000'000;
 constexpr std::uint32_t kFillWithinMs = 120'000, kFilterPollMs = 1;
 
-std::string device_key(std::uint64_t device) { return "dev/" + std::to_string(device) + "/temperature"; }
+std::string device_key(std::uint64_t device) { return formatted("dev/{}/temperature", device); }
 
 // The devices take turns, and the timestamps cover kFilteredHours evenly.
 Status fill_with_readings(const Context& context, const BenchArguments& arguments, const std::string& topic,
@@ -99,7 +99,7 @@ Status compare_filters(const Context& context, const BenchArguments& arguments, 
                        const RecordFilter& filter, const std::string& what) {
     std::uint64_t by_client = 0, by_node = 0;
     BenchReport report{"filter",
-                       fmt::format("{} among {} records", what, topic.records),
+                       formatted("{} among {} records", what, topic.records),
                        "reading all, and filtering in the client",
                        Measure::records_per_s,
                        {},
@@ -109,7 +109,7 @@ Status compare_filters(const Context& context, const BenchArguments& arguments, 
         [&] { return read_matching(context, topic, filter, true, by_node); }, report);
     if (!status.ok()) return status;
     if (by_node != by_client)
-        return {ErrorCode::damaged, fmt::format("the node finds {} records, and the client {}", by_node, by_client)};
+        return {ErrorCode::damaged, formatted("the node finds {} records, and the client {}", by_node, by_client)};
     print_report(context, report);
     return {};
 }
@@ -128,7 +128,7 @@ Status measure_gets(const Context& context, const BenchArguments& arguments) {
     if (!first.ok()) return first.status();
     RandomGets gets(topic->name(), keys);
     BenchReport report{"get",
-                       fmt::format("one key among {}, one at a time", keys),
+                       formatted("one key among {}, one at a time", keys),
                        with_wire("one DEALER to ROUTER round trip", wire_of(context)),
                        Measure::p50_us,
                        {},

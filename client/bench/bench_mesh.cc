@@ -1,11 +1,12 @@
 #include "client/bench/bench_mesh.h"
 
-#include <fmt/format.h>
 
 #include <algorithm>
 #include <chrono>
 #include <random>
 #include <thread>
+
+#include "schema/util/format.h"
 
 namespace sedge::cli {
 namespace {
@@ -58,7 +59,7 @@ bool wait_in_sync(BenchMesh& mesh, const std::string& topic, std::uint32_t repli
 Result<BenchTopic> BenchTopic::create(BenchMesh& mesh, const std::string& name, std::uint32_t partitions,
                                       const std::string& durability, std::uint32_t replicas) {
     const bool own = name.empty();
-    const auto topic = own ? fmt::format("bench-{:08x}", std::random_device{}()) : name;
+    const auto topic = own ? formatted("bench-{:08x}", std::random_device{}()) : name;
     CreateTopicRequest request;
     request.topic = topic;
     request.partitions = partitions;

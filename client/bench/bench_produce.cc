@@ -1,5 +1,4 @@
 // `sedge bench produce`, `latency` and `partitions`: publishing beside the limit that it is held against.
-#include <fmt/format.h>
 
 #include <algorithm>
 #include <deque>

@@ -1,12 +1,12 @@
 #include "client/bench/bench_publish.h"
 
-#include <fmt/format.h>
 
 #include <algorithm>
 
 #include "client/bench/bench_limits.h"
 #include "client/cli/parse.h"
 #include "schema/record_batch.h"
+#include "schema/util/format.h"
 #include "schema/util/to_size.h"
 
 namespace sedge::cli {
@@ -83,12 +83,12 @@ PublishPlan plan_publish(const BenchArguments& arguments, PublishPlan otherwise)
 }
 
 std::string in_words(const PublishPlan& plan) {
-    auto text = fmt::format("publish, {} B records", plan.record_bytes);
-    text += plan.per_request ? ", one request each" : fmt::format(" in client batches of {} KB", plan.batch_bytes >> 10);
-    if (plan.partitions > 1) text += fmt::format(", {} partitions", plan.partitions);
-    text += plan.in_flight == 1 ? ", one at a time" : fmt::format(", {} in flight", plan.in_flight);
+    auto text = formatted("publish, {} B records", plan.record_bytes);
+    text += plan.per_request ? ", one request each" : formatted(" in client batches of {} KB", plan.batch_bytes >> 10);
+    if (plan.partitions > 1) text += formatted(", {} partitions", plan.partitions);
+    text += plan.in_flight == 1 ? ", one at a time" : formatted(", {} in flight", plan.in_flight);
     const char* acks = plan.acks == Acks::none ? "0" : plan.acks == Acks::leader ? "1" : "all";
-    return text + fmt::format(", acks={}", acks);
+    return text + formatted(", acks={}", acks);
 }
 
 PublishLoad::PublishLoad(const std::string& topic, const PublishPlan& plan) {

@@ -1,13 +1,15 @@
 #include "client/bench/bench_report.h"
 
-#include <fmt/format.h>
 
 #include <cstdio>
 
 #include "client/cli/stop_signal.h"
+#include "schema/util/format.h"
 
 namespace sedge::cli {
 namespace {
+
+void write_out(const std::string& text) { std::fputs(text.c_str(), stdout); }
 
 using Get = double (*)(const Figures&);
 
@@ -36,7 +38,7 @@ Get getter(Measure measure) {
 
 // "1,234,567", so that a person can read it.
 std::string grouped(double value) {
-    auto digits = fmt::format("{:.0f}", value);
+    auto digits = formatted("{:.0f}", value);
     for (auto at = static_cast<std::ptrdiff_t>(digits.size()) - 3; at > 0; at -= 3) digits.insert(digits.begin() + at, ',');
     return digits;
 }
@@ -48,15 +50,15 @@ std::string in_words(const std::vector<Figures>& rounds, Measure measure) {
         case Measure::mb_per_s: return grouped(value) + " MB/s";
         case Measure::p50_us: break;
     }
-    return fmt::format("{:.1f} us", value);
+    return formatted("{:.1f} us", value);
 }
 
 void print_json(const BenchReport& report, double ratio) {
-    std::string out = fmt::format(R"({{"bench":{},"work":{},"rounds":{},"records":{},"bytes":{})", json_string(report.bench),
+    std::string out = formatted(R"({{"bench":{},"work":{},"rounds":{},"records":{},"bytes":{})", json_string(report.bench),
                                   json_string(report.work), report.work_rounds.size(), report.work_rounds.front().records,
                                   report.work_rounds.front().bytes);
     const auto add = [&](const std::vector<Figures>& rounds, const char* name, Get get) {
-        out += fmt::format(R"(,"{}":{:.2f})", name, median_of(rounds, get));
+        out += formatted(R"(,"{}":{:.2f})", name, median_of(rounds, get));
     };
     add(report.work_rounds, "records_per_s", records_per_s);
     add(report.work_rounds, "mb_per_s", mb_per_s);
@@ -65,25 +67,25 @@ void print_json(const BenchReport& report, double ratio) {
     add(report.work_rounds, "p999_us", p999_us);
     add(report.work_rounds, "max_us", max_us);
     if (!report.limit_rounds.empty()) {
-        out += fmt::format(R"(,"limit":{{"name":{})", json_string(report.limit_name));
+        out += formatted(R"(,"limit":{{"name":{})", json_string(report.limit_name));
         add(report.limit_rounds, "records_per_s", records_per_s);
         add(report.limit_rounds, "mb_per_s", mb_per_s);
         add(report.limit_rounds, "p50_us", p50_us);
-        out += fmt::format(R"(}},"ratio":{:.3f})", ratio);
+        out += formatted(R"(}},"ratio":{:.3f})", ratio);
     }
-    fmt::print("{}}}\n", out);
+    write_out(formatted("{}}}\n", out));
 }
 
 void print_text(const BenchReport& report, double ratio) {
-    fmt::print("{}\n  figure  {}", report.work, in_words(report.work_rounds, report.measure));
-    if (report.measure == Measure::records_per_s) fmt::print("  ({:.1f} MB/s)", median_of(report.work_rounds, mb_per_s));
+    write_out(formatted("{}\n  figure  {}", report.work, in_words(report.work_rounds, report.measure)));
+    if (report.measure == Measure::records_per_s) write_out(formatted("  ({:.1f} MB/s)", median_of(report.work_rounds, mb_per_s)));
     const auto& rounds = report.work_rounds;
     if (median_of(rounds, max_us) > 0)
-        fmt::print("  p50 {:.0f} us, p99 {:.0f} us, p99.9 {:.0f} us, longest {:.0f} us", median_of(rounds, p50_us),
-                   median_of(rounds, p99_us), median_of(rounds, p999_us), median_of(rounds, max_us));
-    fmt::print("\n");
+        write_out(formatted("  p50 {:.0f} us, p99 {:.0f} us, p99.9 {:.0f} us, longest {:.0f} us", median_of(rounds, p50_us),
+                   median_of(rounds, p99_us), median_of(rounds, p999_us), median_of(rounds, max_us)));
+    write_out("\n");
     if (!report.limit_rounds.empty())
-        fmt::print("  limit   {}  {}\n  ratio   {:.2f}\n", in_words(report.limit_rounds, report.measure), report.limit_name, ratio);
+        write_out(formatted("  limit   {}  {}\n  ratio   {:.2f}\n", in_words(report.limit_rounds, report.measure), report.limit_name, ratio));
 }
 
 }  // namespace
@@ -121,7 +123,7 @@ std::string json_string(std::string_view text) {
         if (c == '"' || c == '\\')
             out.append({'\\', c});
         else if (static_cast<unsigned char>(c) < 0x20)
-            out += fmt::format("\\u{:04x}", static_cast<int>(c));
+            out += formatted("\\u{:04x}", static_cast<int>(c));
         else
             out += c;
     }

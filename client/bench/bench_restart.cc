@@ -1,5 +1,4 @@
 // `sedge bench restart`: how soon a node that was killed is ready again.
-#include <fmt/format.h>
 
 #include <algorithm>
 #include <cstdlib>
@@ -10,6 +9,7 @@
 #include "client/bench/bench_daemon.h"
 #include "client/bench/bench_publish.h"
 #include "client/bench/bench_report.h"
+#include "schema/util/format.h"
 
 namespace sedge::cli {
 namespace {
@@ -65,7 +65,7 @@ Result<Figures> restart(const Context& context, const std::string& program, cons
     BenchMesh mesh(there);
     const auto end = end_of(mesh, topic);
     if (!end.ok()) return end.status();
-    if (end->value < filled.records) return Status{ErrorCode::storage_failed, fmt::format("{} of {} records are there", end->value, filled.records)};
+    if (end->value < filled.records) return Status{ErrorCode::storage_failed, formatted("{} of {} records are there", end->value, filled.records)};
     Figures figures = filled;
     figures.seconds = daemon->seconds_to_ready();
     figures.p50_us = figures.max_us = figures.seconds * 1e6;
@@ -97,7 +97,7 @@ int bench_restart(const Context& context, const BenchArguments& arguments) try {
 
     auto refill = plan;
     refill.requests = std::clamp<std::uint64_t>(kRefillBytes / plan.batch_bytes, 1, plan.requests);
-    BenchReport report{"restart", fmt::format("ready after kill -9 with a log of {:.1f} GB", static_cast<double>(filled->bytes) / 1e9), "", Measure::p50_us, {}, {}};
+    BenchReport report{"restart", formatted("ready after kill -9 with a log of {:.1f} GB", static_cast<double>(filled->bytes) / 1e9), "", Measure::p50_us, {}, {}};
     const auto status = take_turns(arguments.rounds, {}, [&] { return restart(context, program, data, topic, refill, filled.value()); }, report);
     if (!status.ok()) return report_failure(context, "bench restart", status);
     print_report(context, report);

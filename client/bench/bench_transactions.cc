@@ -1,5 +1,4 @@
 // `sedge bench transactions`: transactions through libsedge, beside the same records flushed without transactions.
-#include <fmt/format.h>
 
 #include <algorithm>
 #include <functional>
@@ -10,6 +9,7 @@
 #include "client/bench/bench_report.h"
 #include "client/cli/output/complaint.h"
 #include "client/producer.h"
+#include "schema/util/format.h"
 
 namespace sedge::cli {
 namespace {
@@ -87,8 +87,8 @@ class GroupedPublisher {
 
 Status measure_transactions(const Context& context, const BenchArguments& arguments, BenchReport& report) {
     const TransactionPlan plan = plan_transactions(arguments);
-    report.work = fmt::format("transactions of {} records of {} B over {} partitions", plan.records, plan.record_bytes,
-                              plan.partitions);
+    report.work = formatted("transactions of {} records of {} B over {} partitions", plan.records, plan.record_bytes,
+                            plan.partitions);
     BenchMesh mesh(context);
     const auto topic =
         BenchTopic::create(mesh, arguments.topic, plan.partitions, arguments.durability, arguments.replicas);
@@ -101,8 +101,7 @@ Status measure_transactions(const Context& context, const BenchArguments& argume
     }
     std::function<Result<Figures>()> limit;
     if (!arguments.no_limit) limit = [&] { return plain.publish_groups(plan.transactions); };
-    return take_turns(
-        arguments.rounds, limit, [&] { return transactional.publish_groups(plan.transactions); }, report);
+    return take_turns(arguments.rounds, limit, [&] { return transactional.publish_groups(plan.transactions); }, report);
 }
 
 }  // namespace

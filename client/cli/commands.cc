@@ -38,7 +38,7 @@ constexpr const char* kExecNotes =
 
 constexpr const char* kProduceNotes =
     "Values are sent byte for byte, including a \\r before the \\n; for a file from Windows, -D '\\r\\n' drops it. With -K or --input json, blank "
-    "lines and byte order marks are skipped. UTF-16 text is converted to UTF-8, except with --input raw. A line that is not acknowledged is "
+    "lines and byte order marks are skipped. A line that is not acknowledged is "
     "reported by its number, the following lines are still sent, and the exit code is 5.\n\n"
     "With --transactional-id, readers see all records or none. The transaction commits at the end of the input (exit code 0). A signal, a failed "
     "line or its time-out aborts it (5), and so does a newer producer with the same id (1). Exit code 4 leaves the outcome unknown.";

@@ -9,9 +9,10 @@
 #include <cerrno>
 #include <new>
 
-#include "client/cli/descriptor.h"
-#include "schema/text/text_encoding.h"
+#include "client/cli/files.h"
 #include "schema/util/to_size.h"
+#include "schema/util/unique_fd.h"
+#include "schema/util/utf8.h"
 
 namespace sedge::cli {
 namespace {
@@ -31,7 +32,7 @@ void reserve_for_input(std::string& bytes, std::size_t needed_bytes, std::size_t
 }  // namespace
 
 std::uint64_t known_input_bytes(const std::string& file) {
-    struct stat status {};
+    struct stat status{};
     const int result = file == "-" ? ::fstat(STDIN_FILENO, &status) : ::stat(file.c_str(), &status);
     if (result != 0 || !S_ISREG(status.st_mode)) return 0;
     const off_t start = file == "-" ? ::lseek(STDIN_FILENO, 0, SEEK_CUR) : 0;
@@ -39,7 +40,7 @@ std::uint64_t known_input_bytes(const std::string& file) {
 }
 
 Result<std::string> read_whole_input(const std::string& file, std::size_t most_bytes) {
-    const Descriptor source(file == "-" ? ::dup(STDIN_FILENO) : ::open(file.c_str(), O_RDONLY | O_CLOEXEC));
+    const UniqueFd source(file == "-" ? ::dup(STDIN_FILENO) : ::open(file.c_str(), O_RDONLY | O_CLOEXEC));
     if (!source.is_open()) return file_error("open", "it");
     const auto too_large = [] { return Status{ErrorCode::record_too_large, "it is too large"}; };
     const std::uint64_t known_bytes = known_input_bytes(file);
@@ -61,12 +62,9 @@ Result<std::string> read_whole_input(const std::string& file, std::size_t most_b
 Result<std::string> read_option_text(const std::string& option, const std::string& file, std::size_t most_bytes) {
     const Result<std::string> bytes = read_whole_input(file, most_bytes);
     if (!bytes.ok()) return Status{ErrorCode::invalid_config, option + " needs a file: " + bytes.status().message};
-    const WideEncoding wide = detect_wide_encoding(*bytes);
-    if (wide.name == nullptr)
-        return bytes->substr(bytes->starts_with(kUtf8ByteOrderMark) ? kUtf8ByteOrderMark.size() : 0);
-    std::string text;
-    if (WideTextDecoder(wide).decode(std::string_view(*bytes).substr(wide.mark_bytes), text)) return text;
-    return Status{ErrorCode::invalid_config, option + ": the file is not text"};
+    const Result<std::string_view> text = utf8_text(*bytes);
+    if (!text.ok()) return Status{ErrorCode::invalid_config, option + ": " + text.status().message};
+    return std::string(*text);
 }
 
 }  // namespace sedge::cli

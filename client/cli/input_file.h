@@ -13,7 +13,7 @@ namespace sedge::cli {
 std::uint64_t known_input_bytes(const std::string& file);
 // record_too_large beyond `most_bytes`; a regular file is then not read. An error calls the file "it".
 Result<std::string> read_whole_input(const std::string& file, std::size_t most_bytes);
-// The same as UTF-8 without a byte order mark, however the file was saved. An error names the option, not the file,
+// The same for UTF-8, without its byte order mark. An error names the option, not the file,
 // whose name may be a secret in the wrong place.
 Result<std::string> read_option_text(const std::string& option, const std::string& file, std::size_t most_bytes);
 

@@ -9,6 +9,7 @@
 #include "client/cli/parse.h"
 #include "client/cli/worker/job_process.h"
 #include "schema/util/environment_variables.h"
+#include "schema/util/join.h"
 #include "schema/util/printable.h"
 
 namespace sedge::cli {

@@ -9,7 +9,6 @@
 #include <utility>
 
 #include "client/net/connection.h"
-#include "client/consume/fetch_version.h"
 #include "client/consume/fetch_window.h"
 #include "client/net/never.h"
 #include "client/consume/partition_reader.h"
@@ -58,7 +57,6 @@ class Consumer::Impl final : public Connection::Worker {
         Status trouble{};                   // since the last good answer, and since when
         std::uint64_t trouble_since_ms = 0;
         bool is_in_active_queue = false;
-        FetchVersion version{};
         Ready* last_ready = nullptr;        // its newest entry in ready_
         std::optional<Offset> held_from{};  // a fetch has found nothing but an open transaction that begins here, and since when
         std::uint64_t held_since_ms = 0;
@@ -79,7 +77,6 @@ class Consumer::Impl final : public Connection::Worker {
         PartitionReader::Fetch fetch;
         Lane lane = Lane::sweep;
         bool any_replica = false;
-        bool is_version_2 = false;
         std::size_t expected_bytes = 0;
     };
 
@@ -241,17 +238,15 @@ void Consumer::Impl::fetch(const PartitionPtr& partition, const PartitionReader:
     request.max_wait_ms = fetch.wants_one_batch ? 0 : window_.wait_ms(std::min(options_.max_wait_ms, limits::kMaxFetchWaitMs), partitions_.size());
     request.any_replica = !options_.labels.empty() && now_ms >= partition->leader_until_ms;
     if (!fetch.wants_one_batch) request.filter = options_.filter;
-    if (partition->version.is_version_2(now_ms) || !request.filter.empty()) {
-        // A search needs only the batch's header, and must not wait for a transaction.
-        request.isolation = fetch.wants_one_batch ? Isolation::uncommitted : options_.isolation;
-        request.as_stored = true;
-    }
+    // A search needs only the batch's header, and must not wait for a transaction.
+    request.isolation = fetch.wants_one_batch ? Isolation::uncommitted : options_.isolation;
+    request.as_stored = true;
     auto route = request.any_replica ? connection_.to_nearest(*partition->topic, partition->index, options_.labels)
                                      : connection_.to_leader(*partition->topic, partition->index);
     const auto expected_bytes = partition->reader.is_behind() ? partition->answer_bytes : 0;
     expected_bytes_ += expected_bytes;
     window_.on_sent(lane);
-    const Sent sent{fetch, lane, request.any_replica, request.isolation.has_value(), expected_bytes};
+    const Sent sent{fetch, lane, request.any_replica, expected_bytes};
     connection_.send(
         request, {}, request.max_wait_ms + connection_.options().request_timeout_ms,
         [this, partition, sent](Reply& reply) { on_answer(partition, sent, reply); },
@@ -271,13 +266,10 @@ void Consumer::Impl::on_answer(const PartitionPtr& partition, const Sent& sent, 
     if (answer_bytes != 0) partition->answer_bytes = answer_bytes;
     const bool may_be_new = partition->reader.next_offset() == Offset{} && (partition->trouble.ok() || now < partition->trouble_since_ms + kNewPartitionGraceMs);
     if (answer.status.code == ErrorCode::unknown_partition && may_be_new) answer.status.code = ErrorCode::not_leader;
-    answer.must_repeat = options_.filter.empty() && partition->version.must_repeat(now, sent.is_version_2, sent.fetch.offset, answer.status.code);
-    if (!answer.must_repeat) {
-        if (sent.any_replica && !answer.status.ok()) partition->leader_until_ms = now + kLeaderInsteadMs;
-        if (!sent.any_replica && answer.status.code == ErrorCode::not_leader) partition->leader_until_ms = 0;
-        if (!asked_too_much) set_trouble(*partition, answer.status, now);
-        set_held(*partition, answer.batches.empty() ? answer.held_from : std::nullopt, now);
-    }
+    if (sent.any_replica && !answer.status.ok()) partition->leader_until_ms = now + kLeaderInsteadMs;
+    if (!sent.any_replica && answer.status.code == ErrorCode::not_leader) partition->leader_until_ms = 0;
+    if (!asked_too_much) set_trouble(*partition, answer.status, now);
+    set_held(*partition, answer.batches.empty() ? answer.held_from : std::nullopt, now);
     PartitionReader::Output output;
     partition->reader.on_answer(now, sent.fetch.id, std::move(answer), output);
     if (partition->reader.stopped()) set_trouble(*partition, {}, now);  // it is told as a problem, and keeps nobody waiting

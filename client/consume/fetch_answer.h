@@ -18,10 +18,9 @@ struct FetchAnswer {
     std::optional<Offset> next_offset; // damaged: where reading goes on; offset_out_of_range: the start
     Offset start;
     Offset end;
-    TopicId topic_id;  // all zeros: an older node that does not tell
+    TopicId topic_id;  // all zeros after an error
     std::vector<FetchedBatch> batches;
     std::optional<Offset> held_from{};  // an open transaction keeps this reader from the offsets from here on
-    bool must_repeat = false;           // it tells nothing: the fetch has to be sent in another protocol version
     Offset stable_end{};
     Offset tombstone_horizon{};
 };

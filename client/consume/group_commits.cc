@@ -6,6 +6,7 @@
 #include "client/consume/group_consumer_impl.h"
 #include "client/net/in_turns.h"
 #include "schema/topics/topic_pattern.h"
+#include "schema/util/format.h"
 
 namespace sedge {
 namespace {
@@ -36,8 +37,8 @@ Status GroupConsumer::Impl::commit_for_application(const std::vector<GroupPositi
     for (std::size_t i = 0; next != nullptr && i < next->size(); ++i) {
         const GroupPosition& each = (*next)[i];
         if (each.metadata.size() > limits::kMaxCommitMetadataBytes)
-            return {ErrorCode::record_too_large, "the metadata of an offset has at most " +
-                                                     std::to_string(limits::kMaxCommitMetadataBytes) + " bytes"};
+            return {ErrorCode::record_too_large,
+                    formatted("the metadata of an offset has at most {} bytes", limits::kMaxCommitMetadataBytes)};
         if (!each.metadata.empty()) metadata[{each.topic, each.partition.value}] = each.metadata;
     }
     if (timeout_ms) return commit(*offsets, *timeout_ms, metadata);
@@ -53,8 +54,8 @@ Result<GroupConsumer::Impl::Positions> GroupConsumer::Impl::own_positions_up_to(
         const Place place{each.topic, each.partition.value};
         const auto position = own.find(place);
         if (position == own.end())
-            return Status{ErrorCode::not_assigned, "partition " + std::to_string(each.partition.value) + " of topic '" +
-                                                       each.topic + "' is not this member's"};
+            return Status{ErrorCode::not_assigned, formatted("partition {} of topic '{}' is not this member's",
+                                                             each.partition.value, each.topic)};
         offsets[place] = each.next < position->second.next ? ReadPosition{each.next} : position->second;
     }
     return offsets;

@@ -11,6 +11,7 @@
 #include "client/consume/start_offsets.h"
 #include "client/consume/surviving_commit.h"
 #include "schema/topics/topic_pattern.h"
+#include "schema/util/format.h"
 
 namespace sedge {
 namespace {
@@ -27,10 +28,7 @@ std::string draw_name() {
     std::string name(host.data());
     std::replace_if(name.begin(), name.end(), [](char c) { return c <= ' ' || c > '~'; }, '?');
     std::random_device random;
-    constexpr std::string_view kDigits = "0123456789abcdef";
-    name += '-';
-    for (int i = 0; i < 16; ++i) name += kDigits[random() % kDigits.size()];
-    return name;
+    return formatted("{}-{:08x}{:08x}", name, random(), random());
 }
 
 // A session goes on while the machine sleeps.

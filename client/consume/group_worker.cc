@@ -11,6 +11,7 @@
 #include "client/net/connection.h"
 #include "client/producer.h"
 #include "schema/topics/topic_pattern.h"
+#include "schema/util/format.h"
 #include "schema/util/printable.h"
 #include "schema/util/utf8.h"
 
@@ -22,8 +23,7 @@ constexpr std::uint32_t kWorkerSliceMs = 100;  // between calls of should_stop
 constexpr std::uint32_t kDeadLetterDeliveryMs = 24 * 3'600'000;
 
 std::string record_place(std::string_view topic, PartitionIndex partition, Offset offset) {
-    return "topic '" + std::string(topic) + "' partition " + std::to_string(partition.value) + " offset " +
-           std::to_string(offset.value);
+    return formatted("topic '{}' partition {} offset {}", topic, partition.value, offset.value);
 }
 
 std::string bounded_error(const Status& failure) {
@@ -164,8 +164,8 @@ class WorkerLoop {
         if (status.ok() || is_stopped_) return status.ok();
         if (status.code == ErrorCode::record_too_large)
             status.message += "; raise max_batch_bytes of the dead-letter topic";
-        fail("the job of " + record_place(record.topic, record.partition, record.offset) + " failed in attempt " +
-                 std::to_string(report.attempts) + " (" + report.error + "), and stays uncommitted",
+        fail(formatted("the job of {} failed in attempt {} ({}), and stays uncommitted",
+                       record_place(record.topic, record.partition, record.offset), report.attempts, report.error),
              status);
         return false;
     }

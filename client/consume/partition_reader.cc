@@ -62,7 +62,6 @@ bool PartitionReader::settle(std::uint64_t now_ms, Open& open, Output& out) {
         no_guess_for_ = kNoGuessAfterMiss;
         return false;
     }
-    if (open.answer->must_repeat) return false;
     if (is_other_topic(open.answer->topic_id)) {
         stop({ErrorCode::unknown_topic, "the topic was deleted, and another one of its name was made"}, out);
         return false;

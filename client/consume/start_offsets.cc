@@ -43,19 +43,6 @@ ListOffsetsRequest question_about(const Assignment& assignment, At at, bool any_
     return question;
 }
 
-// A mesh with a node of release 0.1 has no transactions, so version 1 gives the same offsets.
-void repeat_in_version_1(Connection& connection, const std::vector<RequestBody>& questions, std::vector<Reply>& replies, std::uint32_t timeout_ms) {
-    std::vector<std::size_t> rejected;
-    std::vector<RequestBody> again;
-    for (std::size_t i = 0; i < replies.size(); ++i) {
-        if (replies[i].status.code != ErrorCode::unsupported_version) continue;
-        rejected.push_back(i);
-        std::get<ListOffsetsRequest>(again.emplace_back(questions[i])).isolation.reset();
-    }
-    auto repeated = connection.call_all_until(again, timeout_ms);
-    for (std::size_t i = 0; i < rejected.size(); ++i) replies[rejected[i]] = std::move(repeated[i]);
-}
-
 struct Tail {
     std::size_t index;  // of the assignment
     TailSearch search;
@@ -94,7 +81,6 @@ std::vector<Result<Offset>> start_offsets(Connection& connection, const std::vec
     for (const auto& each : assignments)
         for (const At at : questions_for(each.start.kind)) questions.emplace_back(question_about(each, at, any_replica, isolation));
     auto replies = connection.call_all_until(questions, timeout_ms);
-    repeat_in_version_1(connection, questions, replies, timeout_ms);
     const auto refusal = std::find_if(replies.begin(), replies.end(), [](const Reply& reply) { return !reply.status.ok(); });
     if (node != nullptr && !replies.empty()) *node = refusal == replies.end() ? replies.back().node : refusal->node;
     std::vector<Result<Offset>> starts;

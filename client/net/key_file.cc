@@ -31,7 +31,7 @@ Status unreadable_key_file(const std::string& path, std::string_view role, int e
 std::uint32_t mode_in_its_place(const std::string& path, std::uint32_t mode) {
     const std::unique_ptr<char, void (*)(void*)> real_path(::realpath(path.c_str(), nullptr), std::free);
     const char* const credentials = ::secure_getenv("CREDENTIALS_DIRECTORY");
-    struct statfs disk {};
+    struct statfs disk{};
     const bool is_volume =
         ::statfs(path.c_str(), &disk) == 0 && disk.f_type == TMPFS_MAGIC && (disk.f_flags & ST_RDONLY) != 0;
     return effective_secret_mode(
@@ -46,7 +46,7 @@ struct CloseKeyFile {
 
 Result<KeyFile> read_key_file(const std::string& path, std::string_view role) {
     const std::unique_ptr<std::FILE, CloseKeyFile> file(std::fopen(path.c_str(), "rbe"));
-    struct stat facts {};
+    struct stat facts{};
     if (!file || ::fstat(::fileno(file.get()), &facts) != 0) return unreadable_key_file(path, role, errno);
     std::string bytes(kMaxCertificateBytes + 1, '\0');
     bytes.resize(std::fread(bytes.data(), 1, bytes.size(), file.get()));

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "schema/util/join.h"
+
 namespace sedge {
 namespace {
 
@@ -33,12 +35,6 @@ std::vector<std::string> plain_addresses(const std::vector<std::string>& nodes) 
     for (const auto& node : nodes)
         for (auto& address : split_nodes(node)) out.push_back(std::move(address));
     return out;
-}
-
-std::string join(const std::vector<std::string>& parts) {
-    std::string all;
-    for (const auto& part : parts) all += (all.empty() ? "" : ", ") + part;
-    return all;
 }
 
 // An address that drops packets must not use up a short time-out before the other addresses have had their turn.
@@ -243,7 +239,7 @@ void Router::give_up_waiting() {
 Status Router::why_no_node() const {
     if (!keys_.ok()) return keys_.status();
     if (Status refused = refusals_.status(); !refused.ok()) return refused;
-    return {ErrorCode::unreachable, last_failure_.empty() ? "no node could be reached at " + join(plain_addresses(options_.nodes)) : last_failure_};
+    return {ErrorCode::unreachable, last_failure_.empty() ? "no node could be reached at " + join(plain_addresses(options_.nodes), ", ") : last_failure_};
 }
 
 // --- Routes ---

@@ -3,11 +3,10 @@
 #
 # In the source tree, a header includes "schema/status.h" through the include path, where an application's own
 # schema/status.h could come first. The copies include each other by relative paths instead.
-cmake_policy(VERSION 3.25)
+cmake_policy(VERSION 4.4)
 get_filename_component(sedge_root "${CMAKE_CURRENT_LIST_DIR}/../.." ABSOLUTE)
 
-# Release 0.1 put these names on the application's include path without the prefix "sedge/".
-set(unprefixed_headers
+set(pending
     sedge.h
     client/admin.h client/connect_options.h client/consumer.h client/group_consumer.h client/partitioner.h
     client/producer.h client/serializer.h client/serializer_json.h client/serializer_msgpack.h
@@ -27,7 +26,6 @@ function(sedge_write_header name text)
 endfunction()
 
 # The public headers are those above and every header that they include.
-set(pending ${unprefixed_headers})
 set(sedge_public_headers "")
 while(pending)
     list(POP_FRONT pending name)
@@ -42,27 +40,9 @@ while(pending)
     endif()
     list(APPEND sedge_public_headers "${source}")
     file(READ "${source}" text)
-    # Applications may include any header alone. Sedge's own code has no API level, so only the copies include this.
-    if(NOT name STREQUAL "client/api_level.h")
-        string(APPEND text "\n#include \"client/api_level.h\"\n")
-    endif()
     string(REGEX MATCHALL "\n#include \"[^\"]+\"" included "${text}")
     list(TRANSFORM included REPLACE "\n#include \"(.+)\"" "\\1")
     list(APPEND pending ${included})
     string(REPLACE "\n#include \"" "\n#include \"${up}" text "${text}")
     sedge_write_header(${name} "${text}")
 endwhile()
-
-foreach(name IN LISTS unprefixed_headers)
-    string(REGEX REPLACE "[^/]+/" "../" up "unprefixed/${name}")
-    string(REGEX REPLACE "[^/]+$" "" up "${up}")
-    sedge_write_header(unprefixed/${name} "\
-// The old name of <sedge/${name}>. An application's own header of this name takes precedence.
-#pragma GCC system_header
-#if __has_include_next(<${name}>)
-#include_next <${name}>
-#else
-#include \"${up}${name}\"
-#endif
-")
-endforeach()

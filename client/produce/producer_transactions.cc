@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "client/produce/producer_impl.h"
+#include "schema/util/format.h"
 
 namespace sedge {
 namespace {
@@ -21,8 +22,8 @@ Status check_transaction_options(const ProducerOptions& options) {
         return refuse("transactions need Acks::all and an idempotent producer");
     if (options.transaction_timeout_ms < limits::kMinTransactionTimeoutMs ||
         options.transaction_timeout_ms > limits::kMaxTransactionTimeoutMs) {
-        return refuse("the time-out of a transaction is " + std::to_string(limits::kMinTransactionTimeoutMs) + " to " +
-                      std::to_string(limits::kMaxTransactionTimeoutMs) + " ms");
+        return refuse(formatted("the time-out of a transaction is {} to {} ms", limits::kMinTransactionTimeoutMs,
+                                limits::kMaxTransactionTimeoutMs));
     }
     return {};
 }
@@ -34,8 +35,6 @@ const TransactionResponse* transaction_response_in(Reply& reply) {
     const auto* response = std::get_if<TransactionResponse>(&reply.body);
     if (reply.status.ok() && response == nullptr)
         reply.status = {ErrorCode::bad_request, "the node's answer makes no sense"};
-    if (reply.status.code == ErrorCode::unsupported_version)
-        reply.status.message = "transactions need release 0.2 on every node: " + reply.status.message;
     return reply.status.ok() ? response : nullptr;
 }
 

@@ -4,6 +4,7 @@
 #include "schema/record_batch.h"
 #include "schema/topics/topic_cleanup.h"
 #include "schema/topics/topic_settings.h"
+#include "schema/util/format.h"
 #include "schema/util/utf8.h"
 
 namespace sedge {
@@ -14,11 +15,10 @@ RecordLimits RecordLimits::of(const TopicInfo& topic) {
 
 Status RecordLimits::check(const ProducerRecord& record, std::size_t payload) const {
     if (payload > max_payload_bytes)
-        return {ErrorCode::record_too_large, "a record of " + std::to_string(payload) + " bytes; topic " +
-                                                 std::string(record.topic) + " takes up to " +
-                                                 std::to_string(max_payload_bytes)};
+        return {ErrorCode::record_too_large,
+                formatted("a record of {} bytes; topic {} takes up to {}", payload, record.topic, max_payload_bytes)};
     if (record.headers.size() > limits::kMaxVersion2Headers)
-        return {ErrorCode::record_too_large, "more than " + std::to_string(limits::kMaxVersion2Headers) + " headers"};
+        return {ErrorCode::record_too_large, formatted("more than {} headers", limits::kMaxVersion2Headers)};
     // The node would refuse the whole batch.
     if (needs_keys && !record.key)
         return {ErrorCode::invalid_record,

@@ -6,6 +6,7 @@
 
 #include "client/net/leader_change.h"
 #include "client/net/never.h"
+#include "schema/util/format.h"
 
 namespace sedge {
 namespace {
@@ -60,7 +61,7 @@ Status TransactionState::refusal() const {
 Status TransactionState::add_partition(NamedPartition partition) {
     if (partitions_.size() >= limits::kMaxTransactionPartitions && !partitions_.contains(partition)) {
         return {ErrorCode::bad_request,
-                "a transaction writes to at most " + std::to_string(limits::kMaxTransactionPartitions) + " partitions"};
+                formatted("a transaction writes to at most {} partitions", limits::kMaxTransactionPartitions)};
     }
     partitions_.insert(partition);
     return {};

@@ -161,7 +161,6 @@ void Broker::take_effects(Now now, Effects& out) {
     p.key_indexes.end_iteration();
     out.clear();
     std::swap(out, p.effects);  // both keep their memory
-    out.feature_level = p.cluster.feature_level();
     out.age_clock = p.clock.age_clock(now);
 }
 
@@ -223,6 +222,8 @@ bool Broker::is_idle() const {
     if (p.lifecycle.is_shutting_down() && !p.replicas.has_left()) return false;
     return p.writes.is_idle() && p.fetch.is_idle() && p.key_lookups.is_idle();
 }
+
+std::uint32_t agreed_feature_level(const Broker& broker) { return broker.parts_->cluster.feature_level(); }
 
 std::string Broker::member_at_stream_address() const { return parts_->stream.member_at_stream_address(); }
 

@@ -111,6 +111,7 @@ class Broker {
     std::uint64_t next_tick_ms() const;
     // The name of another member that has this node's stream address as its client or peer address; empty if there is none.
     std::string member_at_stream_address() const;
+    friend std::uint32_t agreed_feature_level(const Broker& broker);  // for tests
     std::vector<Metric> metrics() const;
     std::vector<HealthProblem> health(Now now) const;
     // Why this node could not store a device's message now; empty if it could.

@@ -139,7 +139,7 @@ struct Broker::Parts {
     // --- Startup ---
     Checkpointer checkpointer{catalogue, writes, acceptor, members, clock, appender, disks, sent};
     JournalReplay replay{options, catalogue, cluster, acceptor, members, clock, appender, disks, sent};
-    Incarnations incarnations{cluster, disks};
+    Incarnations incarnations{cluster, disks, context.remarks};
     EpochKeeper epochs{context, cluster};
     DiskRenewal renewal{context, writes, acceptor, appender};
     StartupFencing fencing{context, cluster, peers, writes, acceptor, disks, incarnations, renewal, listing};
@@ -201,7 +201,7 @@ struct Broker::Parts {
 
     // --- Compaction ---
     TombstoneKeeper tombstones{context, reads, forwarder, router, key_lookups};
-    Compactor compactor{context, cluster, reads, writes, clock, appender, integrity, reclaimer};
+    Compactor compactor{context, reads, writes, clock, appender, integrity, reclaimer};
     CompactService compactions{options, catalogue, cluster, peers, responder, writes, compactor};
 
     // --- Consumer groups and transactions ---
@@ -223,7 +223,7 @@ struct Broker::Parts {
     KeyDigests digests{options, responder, authorizer, own_requests};
     Invitations invitations{context, responder, writes,       cluster,
                             voters,  users,     user_service, {mqtt_rules, links.directory(), own_requests}};
-    Sites sites{context, responder, writes, cluster, voters, users, forwarder, own_requests, events, losses};
+    Sites sites{context, responder, writes, cluster, voters, users, forwarder, events, losses};
 
     // --- Plain ZeroMQ sockets ---
     ZmqEntries plain_sockets{context, responder, writes, cluster, voters, voter_lookups, forwarder};

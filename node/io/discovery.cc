@@ -7,6 +7,7 @@
 
 #include "node/core/base/health_kinds.h"
 #include "node/io/net/interfaces.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 namespace {
@@ -54,7 +55,7 @@ void Discovery::open() {
     if (!error) socket_.set_option(asio::socket_base::broadcast(true), error);
     if (!error) socket_.non_blocking(true, error);
     if (!error) socket_.bind({asio::ip::udp::v4(), self_.port}, error);
-    failure_ = error ? "it cannot bind the UDP port " + std::to_string(self_.port) + ": " + error.message() : "";
+    failure_ = error ? formatted("it cannot bind the UDP port {}: {}", self_.port, error.message()) : "";
     if (error) socket_.close(error);
 }
 

@@ -314,12 +314,7 @@ void EventLoop::carry_out() {
         effects_.clear();
         broker_.take_effects(now_, effects_);
         for (Remark& each : effects_.remarks) report(each);
-        for (ClientPort* port : ports_) {
-            port->on_feature_level(effects_.feature_level);
-            port->on_age_clock(effects_.age_clock);
-        }
-        journal_.on_feature_level(effects_.feature_level);
-        if (peers_ != nullptr) peers_->on_feature_level(effects_.feature_level);
+        for (ClientPort* port : ports_) port->on_age_clock(effects_.age_clock);
         // Answers first: they may go out while the write is being made.
         for (auto& answer : effects_.sends) send(std::move(answer));
         const bool sends_records = std::ranges::any_of(effects_.peer_sends, has_large_body);

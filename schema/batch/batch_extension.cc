@@ -9,6 +9,7 @@
 #include "schema/limits.h"
 #include "schema/msgpack.h"
 #include "schema/request.h"
+#include "schema/util/format.h"
 
 namespace sedge {
 namespace {
@@ -124,8 +125,8 @@ Status bad_extension(std::string what) { return {ErrorCode::corrupt_batch, std::
 
 Status check_source_names(std::string_view mesh_id, std::string_view topic) {
     if (!is_mesh_id(mesh_id))
-        return bad_extension("a mesh id in a batch's extension is 1 to " + std::to_string(limits::kMaxMeshIdBytes) +
-                             " printable ASCII characters");
+        return bad_extension(formatted("a mesh id in a batch's extension is 1 to {} printable ASCII characters",
+                                       limits::kMaxMeshIdBytes));
     if (Status status = check_topic_name(topic); !status.ok())
         return bad_extension("in the batch's extension: " + status.message);
     return {};
@@ -236,8 +237,7 @@ Buffer encode_extension(const BatchExtension& extension) {
 Status check_extension(const BatchExtension& extension) {
     const auto& [origin, via, step, owner, is_partial, lines, term, filters_tag] = extension;
     if (via.size() + 2 > limits::kMaxCopyHops)
-        return bad_extension("a record can be copied through at most " + std::to_string(limits::kMaxCopyHops) +
-                             " meshes");
+        return bad_extension(formatted("a record can be copied through at most {} meshes", limits::kMaxCopyHops));
     Status status = origin ? check_source_names(origin->mesh_id, origin->topic) : Status{};
     for (const std::string_view mesh_id : via) {
         if (status.ok()) status = check_source_names(mesh_id, "via");

@@ -9,7 +9,7 @@ constexpr std::uint16_t kCommitFlag = 2, kAbortFlag = 4;
 
 struct Flag {
     std::uint16_t bit;
-    bool BatchHeader::*member;
+    bool BatchHeader::* member;
 };
 constexpr std::array kFlags = {
     Flag{8, &BatchHeader::is_transactional},   Flag{16, &BatchHeader::is_empty},

@@ -18,8 +18,7 @@ void repair_header_names(RecordView& record, std::deque<std::string>& names) {
     for (RecordHeader& header : record.headers) {
         if (is_utf8(as_bytes(header.name))) continue;
         std::string& name = names.emplace_back(header.name);
-        std::ranges::replace_if(
-            name, [](char byte) { return static_cast<unsigned char>(byte) >= 0x80; }, '?');
+        std::ranges::replace_if(name, [](char byte) { return static_cast<unsigned char>(byte) >= 0x80; }, '?');
         header.name = name;
     }
 }

@@ -6,6 +6,7 @@
 #include "schema/keys/record_matcher.h"
 #include "schema/limits.h"
 #include "schema/record_batch.h"
+#include "schema/util/format.h"
 #include "schema/util/utf8.h"
 
 namespace sedge {
@@ -68,13 +69,14 @@ bool RecordCursor::next(RecordView& record) {
                                                    : read_native_record(rest_, header_, record, delta);
     bytes_ = before.first(before.size() - rest_.size());
     if (!is_read) {
-        status_ = {ErrorCode::corrupt_batch, "record " + std::to_string(read_) + " of the batch is malformed"};
+        status_ = {ErrorCode::corrupt_batch, formatted("record {} of the batch is malformed", read_)};
     } else if (delta < end_delta_ || delta >= header_.count) {
-        status_ = {ErrorCode::corrupt_batch, "the offset delta of record " + std::to_string(read_) +
-                                                 " must be above the previous record's, and below the batch's count"};
+        status_ = {
+            ErrorCode::corrupt_batch,
+            formatted("the offset delta of record {} must be above the previous record's, and below the batch's count",
+                      read_)};
     } else if (bytes_.size() > limits::kMaxRecordBytes) {
-        status_ = {ErrorCode::record_too_large,
-                   "a record can be at most " + std::to_string(limits::kMaxRecordBytes) + " bytes"};
+        status_ = {ErrorCode::record_too_large, formatted("a record can be at most {} bytes", limits::kMaxRecordBytes)};
     } else {
         if (header_.has_append_time) record.timestamp_ms = header_.max_timestamp_ms;
         end_delta_ = delta + 1;

@@ -50,8 +50,8 @@ constexpr std::size_t index_in(std::type_identity<std::variant<All...>> /*varian
 
 template <class Request, class Response>
 constexpr Api api(std::string_view name) {
-    return {name, index_in<Request>(std::type_identity<RequestBody>()),
-            index_in<Response>(std::type_identity<ResponseBody>())};
+    return {name, index_in<Request>(std::type_identity<RequestVariant>()),
+            index_in<Response>(std::type_identity<ResponseVariant>())};
 }
 
 const Api& api_of(const RequestBody& request);

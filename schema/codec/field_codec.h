@@ -25,7 +25,7 @@ class FieldReader;
 template <class Struct, class Value>
 struct Field {
     std::string_view name;
-    Value Struct::*member;
+    Value Struct::* member;
     bool is_required;
     bool is_always_written = is_required;
     bool (*is_written)(const Struct&) = nullptr;
@@ -52,17 +52,17 @@ struct ComputedField {
 };
 
 template <class Struct, class Value>
-constexpr Field<Struct, Value> required(std::string_view name, Value Struct::*member) {
+constexpr Field<Struct, Value> required(std::string_view name, Value Struct::* member) {
     return {name, member, true};
 }
 template <class Struct, class Value>
-constexpr Field<Struct, Value> optional(std::string_view name, Value Struct::*member) {
+constexpr Field<Struct, Value> optional(std::string_view name, Value Struct::* member) {
     return {name, member, false};
 }
 
 // Optional for the reader, but written also with its default value.
 template <class Struct, class Value>
-constexpr Field<Struct, Value> always(std::string_view name, Value Struct::*member) {
+constexpr Field<Struct, Value> always(std::string_view name, Value Struct::* member) {
     return {name, member, false, true};
 }
 
@@ -83,7 +83,7 @@ struct Table {
 template <class Struct>
 inline constexpr std::nullptr_t kFields = nullptr;
 template <class Struct>
-requires std::is_empty_v<Struct>
+    requires std::is_empty_v<Struct>
 inline constexpr Table<> kFields<Struct>{};
 
 template <class Struct>
@@ -100,10 +100,8 @@ template <class Value>
 concept IsBytes = std::convertible_to<Value, std::string_view> || std::same_as<Value, Buffer>;
 // A std::map, or a list of names with their texts or bytes.
 template <class Value>
-concept IsMap = requires {
-    typename Value::mapped_type;
-}
-|| (IsBytes<typename Value::value_type::first_type> && IsBytes<typename Value::value_type::second_type>);
+concept IsMap = requires { typename Value::mapped_type; } ||
+                (IsBytes<typename Value::value_type::first_type> && IsBytes<typename Value::value_type::second_type>);
 template <class Value>
 concept IsId = std::unsigned_integral<decltype(Value::value)>;
 template <class Value>

@@ -119,8 +119,7 @@ inline constexpr auto kFields<LinkTopicStatus> = Table{required("topic", &LinkTo
                                                        required("lag_bytes", &LinkTopicStatus::lag_bytes),
                                                        optional("gaps", &LinkTopicStatus::gaps),
                                                        optional("stall", &LinkTopicStatus::stall),
-                                                       required("partitions", &LinkTopicStatus::partitions),
-                                                       optional("may_diverge", &LinkTopicStatus::may_diverge)};
+                                                       required("partitions", &LinkTopicStatus::partitions)};
 
 template <>
 inline constexpr auto kFields<LinkStatus> = Table{required("id", &LinkStatus::id),

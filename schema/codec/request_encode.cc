@@ -43,7 +43,7 @@ void write_request_fields(Buffer& out, const ProduceRequest& request) {
 // A node of version 1 would ignore the new fields, so a request that has one names version 2.
 template <class Body>
 bool needs_version_2(const Body& body) {
-    if constexpr (codec::kApis[codec::index_in<Body>(std::type_identity<RequestBody>())].since_version > 1) {
+    if constexpr (codec::kApis[codec::index_in<Body>(std::type_identity<RequestVariant>())].since_version > 1) {
         return true;
     } else if constexpr (requires { body.isolation; }) {
         return body.isolation.has_value();

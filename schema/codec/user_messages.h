@@ -102,21 +102,10 @@ inline constexpr auto kFields<ListUsersRequest> =
           optional("after", &ListUsersRequest::after), optional("effective", &ListUsersRequest::effective),
           optional("with_ids", &ListUsersRequest::with_ids)};
 
-// Releases 0.2 and 0.3 ask alike for a backup. The field `users` therefore comes twice, first with a mechanism that 0.2
-// rejects. Later readers keep the second value.
-inline void write_users_guard(MsgpackWriter& writer, const ListUsersResponse& /*list*/) {
-    std::vector<UserInfo> guard(1);
-    guard.front().password.emplace_back().mechanism = ScramMechanism::mosquitto;
-    write_value(writer, guard);
-}
-inline bool read_users(FieldReader& reader, ListUsersResponse& list) { return reader.read_value("users", list.users); }
-inline bool needs_users_guard(const ListUsersResponse& list) { return list.needs_release_0_3; }
-
 template <>
 inline constexpr auto kFields<ListUsersResponse> =
-    Table{optional("more", &ListUsersResponse::more),
-          ComputedField<ListUsersResponse>{"users", write_users_guard, read_users, needs_users_guard},
-          always("users", &ListUsersResponse::users), optional("ids", &ListUsersResponse::ids)};
+    Table{optional("more", &ListUsersResponse::more), always("users", &ListUsersResponse::users),
+          optional("ids", &ListUsersResponse::ids)};
 
 template <>
 inline constexpr auto kFields<AddPermissionRequest> =

@@ -35,8 +35,7 @@ KeyRecord key_record_of(PartitionIndex partition, Offset offset, const RecordVie
         KeyHeader& header = copy.headers.emplace_back(KeyHeader{std::string(each.name)});
         // Kafka's encoding allows any bytes in a name; a response does not.
         if (!is_utf8(as_bytes(each.name)))
-            std::ranges::replace_if(
-                header.name, [](char c) { return static_cast<unsigned char>(c) > 0x7F; }, '?');
+            std::ranges::replace_if(header.name, [](char c) { return static_cast<unsigned char>(c) > 0x7F; }, '?');
         if (!each.is_nil) header.value.emplace(each.value.begin(), each.value.end());
     }
     if (origin)

@@ -6,6 +6,7 @@
 
 #include "schema/batch/crc32c.h"
 #include "schema/limits.h"
+#include "schema/util/format.h"
 #include "schema/util/owner_hash.h"
 #include "schema/util/utf8.h"
 
@@ -19,8 +20,7 @@ std::uint32_t content_checksum(const RecordView& record) {
 std::uint64_t mesh_tag(std::string_view mesh_id) { return owner_hash(mesh_id); }
 
 std::string version_header_for(const WriteRank& rank, const RecordView& record) {
-    return std::to_string(rank.version) + "/" + std::to_string(rank.mesh) + "/" + std::to_string(rank.offset) + "/" +
-           std::to_string(content_checksum(record));
+    return formatted("{}/{}/{}/{}", rank.version, rank.mesh, rank.offset, content_checksum(record));
 }
 
 std::optional<WriteRank> stated_rank(const RecordView& record) {

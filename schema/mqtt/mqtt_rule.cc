@@ -5,6 +5,7 @@
 #include "schema/mqtt/mqtt_limits.h"
 #include "schema/mqtt/topic_names.h"
 #include "schema/request.h"
+#include "schema/util/format.h"
 #include "schema/util/printable.h"
 
 namespace sedge::mqtt {
@@ -51,9 +52,9 @@ Status add_rule(std::vector<MqttRule>& rules, const MqttRule& rule) {
     std::size_t bytes = 0;
     for (const MqttRule& each : next) bytes += each.filter.size() + each.topic.size();
     if (next.size() > kMaxRules || bytes > kMaxRuleBytes) {
-        return {ErrorCode::invalid_config, "a mesh has at most " + std::to_string(kMaxRules) + " MQTT rules, of " +
-                                               std::to_string(kMaxRuleBytes >> 10U) +
-                                               " KB together; use wildcards, or remove a rule"};
+        return {ErrorCode::invalid_config,
+                formatted("a mesh has at most {} MQTT rules, of {} KB together; use wildcards, or remove a rule",
+                          kMaxRules, kMaxRuleBytes >> 10U)};
     }
     rules = std::move(next);
     return {};

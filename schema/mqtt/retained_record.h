@@ -53,7 +53,7 @@ struct RetainedCheckpoint {
     static constexpr std::uint64_t kOnlyCopies = UINT64_MAX;
     struct Log {
         LogPoint read_to{};
-        // Below this offset only the records of links count. kOnlyCopies until the mesh has feature level 4.
+        // Below this offset only the records of links count. kOnlyCopies: the keeper has yet to find it.
         std::uint64_t counts_from = 0;
         bool operator==(const Log&) const = default;
     };

@@ -8,6 +8,7 @@
 #include "schema/mqtt/packed_record.h"
 #include "schema/mqtt/session_archive.h"
 #include "schema/mqtt/topic_names.h"
+#include "schema/util/format.h"
 
 namespace sedge::mqtt {
 namespace {
@@ -162,8 +163,7 @@ std::uint64_t SessionTerms::due_after_ms() const {
 }
 
 std::string encode_session_key(const SessionKey& key) {
-    return std::string(key.is_delta ? kDeltaKeyPrefix : "") + std::string(key.id) + "@" +
-           std::to_string(key.ballot.position) + "@" + std::to_string(key.ballot.tie);
+    return formatted("{}{}@{}@{}", key.is_delta ? kDeltaKeyPrefix : "", key.id, key.ballot.position, key.ballot.tie);
 }
 
 std::optional<SessionKey> decode_session_key(std::string_view text) {

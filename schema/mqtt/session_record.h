@@ -89,7 +89,7 @@ struct DeliveryState {
 struct SessionTerms {
     std::string user{};
     Buffer will{};                     // see pack_record(); empty: none
-    std::uint64_t closed_wall_ms = 0;  // for people, and for nodes of release 0.3
+    std::uint64_t closed_wall_ms = 0;  // for people
     std::uint32_t expiry_s = 0;
     std::uint32_t will_delay_s = 0;
     bool is_connected = false;
@@ -152,7 +152,7 @@ std::optional<SessionHeader> decode_session_header(ByteView value);
 // `delta` is empty if the state has none.
 std::optional<StoredSession> decode_session_state(ByteView value, ByteView delta = {});
 
-// A whole state, except that it lacks the subscriptions that are unchanged. Release 0.2 ignores it.
+// A whole state, except that it lacks the subscriptions that are unchanged.
 struct SessionDelta {
     StoredSession state;
     std::vector<std::string> removed{};  // filters

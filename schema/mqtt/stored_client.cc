@@ -47,21 +47,6 @@ void add_new_topics(StoredClient& client, const std::vector<Seam>& seams) {
     }
 }
 
-std::uint64_t backlog_of(const StoredClient& client, const TopicsByName& topics) {
-    std::uint64_t sum = client.session.delivery.in_flight.size();
-    for (const TopicOffsets& cursor : client.session.delivery.cursors) {
-        const auto topic = topics.find(cursor.topic);
-        if (topic == topics.end()) continue;
-        const TopicAncestors ancestors = ancestors_of(topic->second);
-        for (const PartitionInfo& each : topic->second.partitions) {
-            const std::uint64_t next =
-                offset_in(tag_of(topic->second.id, ancestors), ancestors, cursor, each.partition.value);
-            sum += each.end.value - std::clamp(next, each.start.value, each.end.value);
-        }
-    }
-    return sum;
-}
-
 Buffer takeover_batch(const StoredClient& client, Offset position, bool ends_session, std::uint64_t wall_ms) {
     StoredSession ended{client.session.terms};
     ended.terms.is_connected = false;

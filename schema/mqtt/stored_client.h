@@ -17,8 +17,6 @@ namespace sedge::mqtt {
 // A restore puts it before the node's name in a seam's id. Such seams precede all others.
 inline constexpr char kRestoredSeamMark = '~';
 
-using TopicsByName = std::map<std::string, TopicInfo, std::less<>>;
-
 struct StoredClient {
     std::string id, node;
     StoredSession session;
@@ -33,8 +31,6 @@ struct StoredClient {
 std::optional<StoredClient> find_client(const SessionRows& rows, std::string_view client_id);
 // Gives an absent client cursors in the topics that rules have added since it left. `seams` are in their log's order.
 void add_new_topics(StoredClient& client, const std::vector<Seam>& seams);
-// For a mesh of release 0.3: its messages in flight, and all records behind its cursors in these topics.
-std::uint64_t backlog_of(const StoredClient& client, const TopicsByName& topics);
 // A batch that outbids the session's holder, whose node then closes the connection. `position` is how far the caller
 // has read the topic. With `ends_session` the mesh also forgets the last visit.
 Buffer takeover_batch(const StoredClient& client, Offset position, bool ends_session, std::uint64_t wall_ms);

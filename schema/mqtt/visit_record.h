@@ -1,5 +1,5 @@
 // When and from where an MQTT client last connected, and when and why it last left. The topic of sessions has a record
-// for each of the two. They outlive the session, and only people read them. Releases 0.2 and 0.3 ignore them.
+// for each of the two. They outlive the session, and only people read them.
 #pragma once
 
 #include <cstdint>

@@ -8,6 +8,7 @@
 #include "schema/mqtt/topic_names.h"
 #include "schema/remote/remote_profiles.h"
 #include "schema/request.h"
+#include "schema/util/format.h"
 #include "schema/util/printable.h"
 #include "schema/util/quantity.h"
 #include "schema/z85.h"
@@ -95,7 +96,7 @@ Status check_mqtt_link(const LinkDefinition& link) {
     if (!options.mqtt_version.empty() && mqtt_version_of(link) != options.mqtt_version)
         return bad_remote("the profile " + options.profile + " has only MQTT " + std::string(profile.mqtt_version));
     if (options.client_id.size() > profile.max_client_id_bytes)
-        return bad_remote("the client id may have " + std::to_string(profile.max_client_id_bytes) + " bytes");
+        return bad_remote(formatted("the client id may have {} bytes", profile.max_client_id_bytes));
     if (profile.has_device_topics && azure_device_of(options.user).empty())
         return bad_remote(
             "the profile azure-iot needs a user such as 'HUB.azure-devices.net/DEVICE/?api-version=2021-04-12'");
@@ -140,8 +141,7 @@ Status check_remote_options(const LinkDefinition& link) {
     const RemoteKind kind = remote_kind_of(link);
     if (Status status = check_option_kinds(options, kind); !status.ok()) return status;
     if (!is_remote_text(options.user) || !is_remote_text(options.client_id) || !is_remote_text(options.proxy_user))
-        return bad_remote("a user or a client id is text of at most " + std::to_string(limits::kMaxRemoteTextBytes) +
-                          " bytes");
+        return bad_remote(formatted("a user or a client id is text of at most {} bytes", limits::kMaxRemoteTextBytes));
     // The text is not repeated, because it may hold a password.
     if (!options.proxy.empty() && !is_link_endpoint(options.proxy))
         return bad_remote("proxy: must be http://HOST:PORT");
@@ -166,7 +166,7 @@ Status check_link_credentials(const LinkDefinition& link, const LinkCredentials&
     const bool is_mesh = address.kind == RemoteKind::sedge;
     const bool has_user = !link.remote.user.empty() || !remote_profile(link.remote.profile).user.empty();
     if (std::max(password.size(), proxy_password.size()) > limits::kMaxRemotePasswordBytes)
-        return bad_remote("a password has at most " + std::to_string(limits::kMaxRemotePasswordBytes) + " bytes");
+        return bad_remote(formatted("a password has at most {} bytes", limits::kMaxRemotePasswordBytes));
     if (ca.size() + certificate.size() + key.size() > limits::kMaxLinkCredentialBytes)
         return bad_remote(
             "a link's certificates may have 24 KB together; give only the far side's CA, or none to use the system's");

@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "schema/text/ascii.h"
+#include "schema/util/format.h"
 
 namespace sedge {
 namespace {
@@ -128,18 +129,14 @@ std::optional<std::uint64_t> parse_iso_time(std::string_view text) {
 }
 
 std::string format_iso_time(std::uint64_t unix_ms) {
-    constexpr std::uint64_t kDaySeconds = 86'400, kLastSecond = 253'402'300'799;  // of the year 9999
-    const std::uint64_t seconds = std::min(unix_ms / 1000, kLastSecond), of_day = seconds % kDaySeconds;
-    const std::chrono::year_month_day date{std::chrono::sys_days(std::chrono::days(seconds / kDaySeconds))};
-    const auto two_digits = [](std::uint64_t number) { return std::to_string(100 + number).substr(1); };
-    return std::to_string(static_cast<int>(date.year())) + "-" + two_digits(static_cast<unsigned>(date.month())) + "-" +
-           two_digits(static_cast<unsigned>(date.day())) + "T" + two_digits(of_day / 3600) + ":" +
-           two_digits(of_day / 60 % 60) + ":" + two_digits(of_day % 60) + "Z";
+    constexpr std::uint64_t kLastSecond = 253'402'300'799;  // of the year 9999
+    return formatted("{:%FT%TZ}",
+                     std::chrono::sys_seconds(std::chrono::seconds(std::min(unix_ms / 1000, kLastSecond))));
 }
 
 std::string format_iso_time_ms(std::uint64_t unix_ms) {
     std::string text = format_iso_time(unix_ms);
-    return text.insert(text.size() - 1, "." + std::to_string(1000 + unix_ms % 1000).substr(1));
+    return text.insert(text.size() - 1, formatted(".{:03}", unix_ms % 1000));
 }
 
 }  // namespace sedge

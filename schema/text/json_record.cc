@@ -6,6 +6,7 @@
 #include <set>
 #include <span>
 
+#include "schema/text/base64.h"
 #include "schema/text/json_tree.h"
 #include "schema/text/parse_time.h"
 #include "schema/util/closest_name.h"
@@ -146,28 +147,6 @@ std::vector<RecordHeader> header_views(const JsonRecord& record) {
     for (const auto& [name, value] : record.headers)
         views.push_back({name, value ? as_bytes(*value) : ByteView{}, !value});
     return views;
-}
-
-std::optional<std::string> decode_base64(std::string_view text) {
-    constexpr std::string_view kAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    std::string bytes;
-    unsigned bits = 0;
-    unsigned bit_count = 0;
-    bool is_padded = false;
-    for (const char digit : text) {
-        is_padded = is_padded || digit == '=';
-        if (digit == '=' || digit == '\n' || digit == '\r') continue;  // the base64 tool wraps its lines
-        const std::size_t value = kAlphabet.find(digit == '-' ? '+' : digit == '_' ? '/' : digit);
-        if (value == std::string_view::npos || is_padded) return std::nullopt;
-        bits = (bits << 6) | static_cast<unsigned>(value);
-        bit_count += 6;
-        if (bit_count < 8) continue;
-        bit_count -= 8;
-        bytes += static_cast<char>(bits >> bit_count);
-        bits &= (1u << bit_count) - 1;
-    }
-    if (bit_count == 6 || bits != 0) return std::nullopt;  // cut off in the middle of a byte
-    return bytes;
 }
 
 }  // namespace sedge

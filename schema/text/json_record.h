@@ -34,7 +34,4 @@ std::span<const JsonNode> records_in(const JsonNode& document);
 // The record's headers as views.
 std::vector<RecordHeader> header_views(const JsonRecord& record);
 
-// Standard or URL-safe alphabet, with or without padding; nullopt if the text is not base64.
-std::optional<std::string> decode_base64(std::string_view text);
-
 }  // namespace sedge

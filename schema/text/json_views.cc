@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "schema/util/base64.h"
+#include "schema/text/base64.h"
 #include "schema/util/utf8.h"
 
 namespace sedge::json_views {

@@ -5,7 +5,6 @@
 namespace sedge {
 
 LineSplitter::Next LineSplitter::next(std::string_view& line) {
-    if (!knows_encoding_) return Next::wait;
     while (!delimiter_.empty()) {
         const auto end = std::string_view(buffer_).find(delimiter_, scanned_);
         if (end == std::string_view::npos) break;
@@ -49,33 +48,15 @@ void LineSplitter::append(std::string_view bytes) {
     buffer_.erase(0, at_);
     scanned_ -= std::exchange(at_, 0);
     buffer_.append(bytes);
-    convert_from(buffer_.size() - bytes.size());
+    if (has_seen_delimiter_ || skipping_ || delimiter_.empty() || !has_utf16_mark(buffer_)) return;
+    buffer_.clear();
+    scanned_ = 0;
+    is_utf16_ = ended_ = true;
 }
 
 void LineSplitter::finish(bool is_complete) {
     if (std::exchange(ended_, true)) return;
     is_cut_short_ = !is_complete;
-    convert_from(buffer_.size());
-}
-
-// The bytes of buffer_ from `from` on have just been read.
-void LineSplitter::convert_from(std::size_t from) {
-    std::size_t mark_bytes = 0;
-    if (!knows_encoding_) {
-        if (!ended_ && may_become_wide_encoding(buffer_) && buffer_.find(delimiter_) == std::string::npos) return;
-        knows_encoding_ = true;
-        const WideEncoding wide = detect_wide_encoding(buffer_);
-        if (wide.name == nullptr) return;
-        encoding_ = wide.name;
-        decoder_.emplace(wide);
-        mark_bytes = wide.mark_bytes;
-        from = 0;
-    }
-    if (!decoder_) return;
-    const std::string wide_text = buffer_.substr(from + mark_bytes);
-    buffer_.resize(from);
-    if (decoder_->decode(wide_text, buffer_) && !(ended_ && decoder_->is_inside_character())) return;
-    is_misencoded_ = is_cut_short_ = ended_ = true;
 }
 
 // Some Windows tools end a text file with Ctrl-Z.

@@ -3,21 +3,20 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 
-#include "schema/text/text_encoding.h"
+#include "schema/util/utf8.h"
 
 namespace sedge {
 
 class LineSplitter {
   public:
     // Lines longer than `max_line_bytes` are skipped whole and reported as too_long. An empty `delimiter` makes all of
-    // the input one line, byte for byte. Otherwise text in UTF-16 or UTF-32 is converted to UTF-8.
+    // the input one line, byte for byte. Otherwise an input with the byte order mark of UTF-16 has no lines.
     LineSplitter(std::size_t max_line_bytes, std::string delimiter)
-        : max_line_bytes_(max_line_bytes), delimiter_(std::move(delimiter)), knows_encoding_(delimiter_.empty()) {}
+        : max_line_bytes_(max_line_bytes), delimiter_(std::move(delimiter)) {}
 
     void append(std::string_view bytes);
     // Ends the input. Only a complete input may have a last line without a delimiter.
@@ -31,20 +30,13 @@ class LineSplitter {
 
     bool has_more() const { return at_ < buffer_.size(); }
     bool has_seen_delimiter() const { return has_seen_delimiter_; }
-    // The name of the encoding that the input is converted from; null if it is not converted.
-    const char* encoding() const { return encoding_; }
-    // The input is not valid in its encoding(). It ends before the line with the fault.
-    bool is_misencoded() const { return is_misencoded_; }
+    bool is_utf16() const { return is_utf16_; }
 
   private:
     Next last_line(std::string_view& line);
-    void convert_from(std::size_t from);
 
     std::size_t max_line_bytes_;
     std::string delimiter_;
-    bool knows_encoding_;
-    const char* encoding_ = nullptr;
-    std::optional<WideTextDecoder> decoder_;
     std::string buffer_;
     std::size_t at_ = 0;       // the next line begins here
     std::size_t scanned_ = 0;  // no delimiter begins between at_ and here
@@ -53,7 +45,7 @@ class LineSplitter {
     bool has_given_last_line_ = false;
     bool ended_ = false;
     bool is_cut_short_ = false;
-    bool is_misencoded_ = false;
+    bool is_utf16_ = false;
 };
 
 bool is_blank_line(std::string_view line);

@@ -5,7 +5,7 @@
 #include <cmath>
 
 #include "schema/msgpack.h"
-#include "schema/util/base64.h"
+#include "schema/text/base64.h"
 #include "schema/util/utf8.h"
 
 namespace sedge {

@@ -8,7 +8,7 @@ namespace {
 
 struct AutomaticName {
     std::string_view name;
-    bool AutomaticSettings::*flag;
+    bool AutomaticSettings::* flag;
 };
 
 constexpr std::array<AutomaticName, 3> kAutomaticNames{{{"min_insync", &AutomaticSettings::min_insync},

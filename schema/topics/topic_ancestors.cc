@@ -4,6 +4,8 @@
 #include <charconv>
 #include <utility>
 
+#include "schema/util/format.h"
+
 namespace sedge {
 namespace {
 
@@ -94,11 +96,11 @@ std::string format_ancestors(const TopicAncestors& ancestors) {
     std::string text;
     for (const TopicAncestor& ancestor : ancestors) {
         if (!text.empty()) text += ';';
-        text += ancestor.mesh_id + ":" + to_string(ancestor.id) + ":" + std::to_string(ancestor.restored_ms) + ":";
+        text += formatted("{}:{}:{}:", ancestor.mesh_id, to_string(ancestor.id), ancestor.restored_ms);
         for (std::uint32_t partition = 0; partition < ancestor.ends.size(); ++partition) {
             const char* separator = partition == 0 ? "" : ",";
             for (const auto& [epoch, end] : ancestor.epochs_of(PartitionIndex{partition}))
-                text += std::exchange(separator, "/") + std::to_string(end.value) + "." + std::to_string(epoch.value);
+                text += formatted("{}{}.{}", std::exchange(separator, "/"), end.value, epoch.value);
         }
     }
     return text.empty() ? std::string(kNoAncestors) : text;

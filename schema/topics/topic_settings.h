@@ -23,9 +23,7 @@ struct TopicSetting {
     std::string_view kafka_name{};         // empty: Kafka has no such setting
     std::string_view kafka_broker_name{};  // of its default at a broker
     bool is_inherited = false;             // by a topic that a link creates; the others suit a mesh's disks and nodes
-    // A setting of a later level is left out of a description while it has `unlisted_value`, so that older nodes can
-    // read the descriptions of ordinary topics.
-    std::uint32_t feature_level = 1;
+    // A description leaves the setting out while it has this value. Empty: it is always listed.
     std::string_view unlisted_value{};
 };
 
@@ -38,17 +36,16 @@ inline constexpr auto kTopicSettings = [] {
         {"cleanup", list, "cleanup.policy", "log.cleanup.policy", true},
         {"durability", word},
         {"max_batch_bytes", small_size, "max.message.bytes", "message.max.bytes", true},
-        {"tombstone_retention", time, "delete.retention.ms", "log.cleaner.delete.retention.ms", true, 2, "1d"},
-        {"compaction_lag", time, "min.compaction.lag.ms", "log.cleaner.min.compaction.lag.ms", true, 2, "0s"},
-        {"timestamps", timestamp_type, "message.timestamp.type", "log.message.timestamp.type", false, 2, "create"},
-        {"max_compaction_lag", longest_time, "max.compaction.lag.ms", "log.cleaner.max.compaction.lag.ms", false, 3,
-         "-1"},
-        {"partitions_fixed", word, {}, {}, false, 3, "false"},
-        {"stamp_writer", word, {}, {}, false, 3, "false"},
-        {"linked_both_ways", word, {}, {}, false, 3, "false"},
-        {"grown_from", word, {}, {}, true, 3, "none"},
-        {"linger", word, {}, {}, false, 4, "0s"},
-        {kAutomatic, word, {}, {}, false, 5, "none"},
+        {"tombstone_retention", time, "delete.retention.ms", "log.cleaner.delete.retention.ms", true, "1d"},
+        {"compaction_lag", time, "min.compaction.lag.ms", "log.cleaner.min.compaction.lag.ms", true, "0s"},
+        {"timestamps", timestamp_type, "message.timestamp.type", "log.message.timestamp.type", false, "create"},
+        {"max_compaction_lag", longest_time, "max.compaction.lag.ms", "log.cleaner.max.compaction.lag.ms", false, "-1"},
+        {"partitions_fixed", word, {}, {}, false, "false"},
+        {"stamp_writer", word, {}, {}, false, "false"},
+        {"linked_both_ways", word, {}, {}, false, "false"},
+        {"grown_from", word, {}, {}, true, "none"},
+        {"linger", word, {}, {}, false, "0s"},
+        {kAutomatic, word, {}, {}, false, "none"},
     });
 }();
 

@@ -2,47 +2,16 @@
 
 #include <algorithm>
 
+#include "schema/util/format.h"
 #include "schema/util/printable.h"
 #include "schema/util/shell_word.h"
+#include "schema/util/utf8.h"
 
 namespace sedge {
 namespace {
 
-// Stands for a character outside ASCII. No key contains one, and editors put them around keys: byte order marks,
-// no-break spaces, typographic quotes.
-constexpr char kNotAscii = '\x80';
-
-// How a text encoding stores an ASCII character: at `position` among `width` bytes that are otherwise zero.
-struct CodeUnit {
-    std::size_t width = 1;
-    std::size_t position = 0;
-};
-
-CodeUnit code_unit_of(std::string_view bytes) {
-    if (bytes.size() < 4) return {};
-    if (bytes[0] == 0 && bytes[1] == 0) return {4, 3};
-    if (bytes[2] == 0 && bytes[3] == 0) return {4, 0};
-    if (bytes[0] == 0 || bytes.starts_with("\xfe\xff")) return {2, 1};
-    if (bytes[1] == 0 || bytes.starts_with("\xff\xfe")) return {2, 0};
-    return {};
-}
-
-// Returns the text with one byte for each code unit, and "\n" for each line end.
-std::string narrow_certificate(std::string_view bytes) {
-    const auto [width, position] = code_unit_of(bytes);
-    std::string text;
-    char previous = 0;
-    for (; bytes.size() >= width; bytes.remove_prefix(width)) {
-        const auto zeros = static_cast<std::size_t>(std::ranges::count(bytes.substr(0, width), '\0'));
-        const auto byte = static_cast<unsigned char>(bytes[position]);
-        const char c = zeros == width - 1 && byte > 0 && byte < 0x80 ? bytes[position] : kNotAscii;
-        if (c != '\n' || previous != '\r') text += c == '\r' ? '\n' : c;
-        previous = c;
-    }
-    return text;
-}
-
-bool is_key_padding(char c) { return c == ' ' || c == '\t' || c == '"' || c == '\'' || c == kNotAscii; }
+// No key has a character outside ASCII, and editors put them around keys: no-break spaces, typographic quotes.
+bool is_key_padding(char c) { return c == ' ' || c == '\t' || c == '"' || c == '\'' || (c & 0x80) != 0; }
 
 bool is_entry_name_character(char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '_';
@@ -68,10 +37,10 @@ std::string read_key_entry(std::string_view rest, std::optional<CurveKey>& key) 
     const std::string_view digits = take_prefix(rest, is_z85_character);
     take_prefix(rest, is_key_padding);
     if (!rest.empty() && !rest.starts_with('#')) {
-        return "is interrupted after " + std::to_string(digits.size()) + " characters by one that no key contains";
+        return formatted("is interrupted after {} characters by one that no key contains", digits.size());
     }
     if (digits.size() != kZ85KeyLength) {
-        return "has " + std::to_string(digits.size()) + " characters, and a key has 40";
+        return formatted("has {} characters, and a key has 40", digits.size());
     }
     const std::optional<CurveKey> parsed = key_from_z85(digits);
     if (!parsed) return "is not valid Z85";
@@ -106,15 +75,17 @@ Result<Certificate> parse_certificate(std::string_view bytes, std::string_view f
     }
     if (bytes.empty()) return certificate_error(file, " is empty; copy the key file again");
 
-    const std::string text = narrow_certificate(bytes);
+    const Result<std::string_view> checked = utf8_text(bytes);
+    if (!checked.ok()) return certificate_error(file, ", " + checked.status().message);
+    const std::string_view text = *checked;
     std::optional<CurveKey> public_key;
     std::optional<CurveKey> secret_key;
     bool is_in_metadata = false;
     std::size_t line_number = 0;
     for (std::size_t begin = 0; begin < text.size();) {
-        const std::size_t end = std::min(text.find('\n', begin), text.size());
-        std::string_view line = std::string_view(text).substr(begin, end - begin);
-        begin = end + 1;
+        const std::size_t end = std::min(text.find_first_of("\r\n", begin), text.size());
+        std::string_view line = text.substr(begin, end - begin);
+        begin = end + (text.substr(end).starts_with("\r\n") ? 2 : 1);
         ++line_number;
 
         take_prefix(line, is_key_padding);
@@ -124,7 +95,7 @@ Result<Certificate> parse_certificate(std::string_view bytes, std::string_view f
         if (is_in_metadata || (name != "public-key" && name != "secret-key")) continue;
         const std::string cause = read_key_entry(line, name == "public-key" ? public_key : secret_key);
         if (cause.empty()) continue;
-        std::string message = ", line " + std::to_string(line_number) + ": ";
+        std::string message = formatted(", line {}: ", line_number);
         message.append(name).append(" ").append(cause).append("; copy the key file again");
         return certificate_error(file, message);
     }
@@ -169,8 +140,7 @@ bool may_be_pasted_key(std::string_view path) {
 
 Status check_secret_mode(std::uint32_t mode, std::string_view file) {
     if ((mode & 0066U) == 0) return {};
-    std::string octal;
-    for (const unsigned shift : {6U, 3U, 0U}) octal += static_cast<char>('0' + (mode >> shift & 7U));
+    const std::string octal = formatted("{:03o}", mode & 0777U);
     const std::string path = (file.starts_with('-') ? "./" : "") + std::string(file);
     return certificate_error(file, " holds a secret key, but other users can " +
                                        std::string((mode & 0044U) != 0 ? "read" : "write") + " it (mode " + octal +

@@ -31,7 +31,7 @@ struct Certificate {
     bool operator==(const Certificate&) const = default;
 };
 
-// Accepts UTF-8, UTF-16 and UTF-32 with any line ends, indentation and quotes.
+// Accepts UTF-8 with any line ends, indentation and quotes.
 // It does not check that the two keys are a pair; the caller does, with zmq_curve_public().
 Result<Certificate> parse_certificate(std::string_view bytes, std::string_view file);
 

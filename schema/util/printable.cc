@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "schema/util/format.h"
 #include "schema/util/utf8.h"
 
 namespace sedge {
@@ -23,9 +24,7 @@ constexpr std::array<std::pair<std::uint32_t, std::uint32_t>, 8> kEscapedCodePoi
 }};
 
 void append_hex_escape(std::string& out, std::string_view prefix, std::uint32_t value, int digits) {
-    constexpr std::string_view kDigits = "0123456789abcdef";
-    out += prefix;
-    for (int shift = 4 * (digits - 1); shift >= 0; shift -= 4) out += kDigits[value >> shift & 15];
+    out += formatted("{}{:0{}x}", prefix, value, digits);
 }
 
 void append_printable_byte(std::string& out, char byte) {

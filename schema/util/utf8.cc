@@ -1,25 +1,26 @@
 #include "schema/util/utf8.h"
 
+#include <utf8cpp/utf8/core.h>
+
+#include <algorithm>
+
+#include "schema/util/format.h"
+
 namespace sedge {
 
-bool is_utf8(ByteView bytes) {
-    for (std::size_t i = 0; i < bytes.size();) {
-        const auto lead = std::to_integer<unsigned>(bytes[i]);
-        const std::size_t length = lead < 0x80 ? 1 : lead < 0xC2 ? 0 : lead < 0xE0 ? 2 : lead < 0xF0 ? 3 : lead < 0xF5 ? 4 : 0;
-        if (length == 0 || i + length > bytes.size()) return false;
-        for (std::size_t j = 1; j < length; ++j) {
-            const auto next = std::to_integer<unsigned>(bytes[i + j]);
-            unsigned low = 0x80;
-            unsigned high = 0xBF;
-            if (j == 1 && lead == 0xE0) low = 0xA0;
-            if (j == 1 && lead == 0xED) high = 0x9F;
-            if (j == 1 && lead == 0xF0) low = 0x90;
-            if (j == 1 && lead == 0xF4) high = 0x8F;
-            if (next < low || next > high) return false;
-        }
-        i += length;
-    }
-    return true;
+bool is_utf8(ByteView bytes) { return utf8::is_valid(as_text(bytes).begin(), as_text(bytes).end()); }
+
+std::string not_utf8(bool is_utf16) {
+    return is_utf16 ? "is not UTF-8; convert the text with `iconv -f UTF-16 -t UTF-8`"
+                    : "is not UTF-8; convert the text with `iconv -f ENCODING -t UTF-8`, where ENCODING is the one that it "
+                      "was saved in, such as WINDOWS-1252";
+}
+
+Result<std::string_view> utf8_text(std::string_view bytes) {
+    const std::string_view valid(bytes.begin(), utf8::find_invalid(bytes.begin(), bytes.end()));
+    if (valid.size() == bytes.size()) return bytes.substr(bytes.starts_with(kUtf8ByteOrderMark) ? kUtf8ByteOrderMark.size() : 0);
+    const auto line = 1 + std::ranges::count(valid, bytes.contains('\n') ? '\n' : '\r');
+    return Status{ErrorCode::bad_request, formatted("line {} {}", line, not_utf8(has_utf16_mark(bytes)))};
 }
 
 }  // namespace sedge

@@ -46,7 +46,7 @@ def start_nodes(stack: ExitStack, programs: Path, directory: str, case: str, opt
     return [node]
 
 
-def send(sensor: "subprocess.Popen[bytes]", records: int, interval_s: float) -> None:
+def send(sensor: subprocess.Popen[bytes], records: int, interval_s: float) -> None:
     assert sensor.stdin and sensor.stdout
     for _ in range(records):
         sensor.stdin.write(os.urandom(50).hex().encode() + b"\n")

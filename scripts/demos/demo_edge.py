@@ -155,7 +155,7 @@ class EdgeStory:
         try:
             for step in (self.set_up, self.fail, self.recover, self.check):
                 step()
-        except (DemoFailed, subprocess.SubprocessError):
+        except DemoFailed, subprocess.SubprocessError:
             for log in (node.log for node in nodes if node.log.exists()):
                 print(f"--- {log.name}\n{log.read_text()[-3000:]}", file=sys.stderr)
             raise

@@ -11,7 +11,7 @@ from lint_tidy import run_clang_tidy
 
 ROOT = Path(__file__).resolve().parents[2]
 RELEASED_FILES = ROOT / "tests/lint/released_files.list"
-RUFF = str(ROOT / ".venv/bin/ruff")
+RUFF, MYPY = (str(ROOT / ".venv/bin" / name) for name in ("ruff", "mypy"))
 FOLDERS = (".ci", "client", "docs", "node", "schema", "scripts", "tests")
 
 # Takes absolute paths. Returns the findings, or an empty string.
@@ -49,13 +49,13 @@ def plan(paths: list[Path], options: argparse.Namespace) -> list[tuple[str, Lint
     c = [path for path in paths if path.suffix == ".c"]
     python = [path for path in paths if path.suffix == ".py"]
     python_source = [path for path in python if not path.is_relative_to(ROOT / "tests")]
-    clang_format = ["clang-format", f"--style=file:{ROOT / '.clang-format'}"]
+    clang_format = ["clang-format-22", f"--style=file:{ROOT / '.clang-format'}"]
     # With --fix, ruff formats first, because its check reports long lines that formatting would shorten.
     steps = [
         ("clang-format", command(*clang_format, *(["-i"] if options.fix else ["--dry-run", "-Werror"])), cpp + c),
         ("ruff format", command(RUFF, "format", *([] if options.fix else ["--diff"])), python),
         ("ruff check", command(RUFF, "check", "--output-format=concise", *(["--fix"] if options.fix else [])), python),
-        ("mypy", command("/usr/bin/mypy", "--config-file=.mypy.ini"), python_source),
+        ("mypy", command(MYPY, "--config-file=.mypy.ini"), python_source),
         ("shellcheck", command("shellcheck", "--format=gcc"), list(filter(is_shell_script, paths))),
         ("clang-tidy", lambda files: run_clang_tidy(ROOT, files, options.jobs), [] if options.no_tidy else cpp),
     ]

@@ -19,19 +19,20 @@ from pathlib import Path
 FILES_PER_BATCH = 64  # then it takes no further folder
 ENTRY_POINTS = ("main", "LLVMFuzzerTestOneInput")
 LIBRARIES = ("libzmq", "spdlog", "fuse3")
+GCC_LIBRARY = f"--gcc-install-dir={os.environ['GCC_INSTALL_DIR']}"
 PASSED_UNITS = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "sedge/clang-tidy"
 
 
 def project_flags(root: Path) -> list[str]:
     libraries = subprocess.run(["pkg-config", "--cflags", *LIBRARIES], check=True, stdout=subprocess.PIPE, text=True)
-    return ["-std=c++20", f"-I{root}", *libraries.stdout.split()]
+    return ["-std=c++23", GCC_LIBRARY, f"-I{root}", *libraries.stdout.split()]
 
 
 def application_flags(root: Path, include_dir: str) -> list[str]:
     """For programs that include <sedge/sedge.h>. Writes the public headers to `include_dir`."""
     stage_headers = root / "client/package/stage_headers.cmake"
     subprocess.run(["cmake", f"-DSEDGE_INCLUDE_DIR={include_dir}", "-P", stage_headers], check=True)
-    return ["-std=c++20", "-isystem", include_dir, "-isystem", f"{include_dir}/sedge/unprefixed"]
+    return ["-std=c++20", GCC_LIBRARY, "-isystem", include_dir]
 
 
 def is_application(path: Path) -> bool:
@@ -73,7 +74,7 @@ def compatible_parts(flags: list[str], batch: list[Path]) -> list[list[Path]]:
     if len(batch) == 1:
         return [batch]
     unit = unit_of(batch)
-    command = ["clang++", "-fsyntax-only", "-w", "-ferror-limit=0", "-x", "c++", "-", *flags]
+    command = ["clang++-22", "-fsyntax-only", "-w", "-ferror-limit=0", "-x", "c++", "-", *flags]
     done = subprocess.run(command, input=unit, capture_output=True, text=True, errors="replace")
     if done.returncode == 0:
         return [batch]
@@ -87,13 +88,13 @@ def compatible_parts(flags: list[str], batch: list[Path]) -> list[list[Path]]:
 
 @cache
 def tool_identity(root: Path) -> bytes:
-    version = subprocess.run(["clang-tidy", "--version"], check=True, stdout=subprocess.PIPE).stdout
+    version = subprocess.run(["clang-tidy-22", "--version"], check=True, stdout=subprocess.PIPE).stdout
     return version + (root / ".clang-tidy").read_bytes() + Path(__file__).read_bytes()
 
 
 def mark_of_pass(root: Path, flags: list[str], unit: str) -> Path | None:
     """The file that exists if a unit with the same text has passed. None if the unit does not preprocess."""
-    command = ["clang++", "-E", "-P", "-frewrite-includes", "-x", "c++", "-", *flags]
+    command = ["clang++-22", "-E", "-P", "-frewrite-includes", "-x", "c++", "-", *flags]
     expanded = subprocess.run(command, input=unit.encode(), capture_output=True)
     if expanded.returncode != 0:
         return None
@@ -120,7 +121,7 @@ def check_batch(root: Path, flags: list[str], batch: list[Path]) -> str:
         unit.flush()
         only_batch = "^(" + "|".join(re.escape(str(path)) for path in batch) + ")$"
         options = ["--quiet", f"--config-file={root / '.clang-tidy'}", f"--header-filter={only_batch}"]
-        done = subprocess.run(["clang-tidy", *options, unit.name, "--", *flags], capture_output=True, text=True)
+        done = subprocess.run(["clang-tidy-22", *options, unit.name, "--", *flags], capture_output=True, text=True)
     if done.returncode == 0:
         return ""
     return done.stdout or done.stderr or f"clang-tidy exited with {done.returncode}\n"

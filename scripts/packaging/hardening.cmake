@@ -9,6 +9,8 @@ foreach(target sedge_schema sedge_text sedge_scram sedge_core sedge_gateway sedg
     endif()
 endforeach()
 if(SEDGE_PROGRAMS)
-    target_link_options(sedged PRIVATE LINKER:-z,relro,-z,now)
-    target_link_options(sedge_cli PRIVATE LINKER:-z,relro,-z,now)
+    # The machine that runs them need not have the standard library of GCC 16.
+    foreach(program sedged sedge_cli)
+        target_link_options(${program} PRIVATE LINKER:-z,relro,-z,now "$<${optimized}:-static-libstdc++;-static-libgcc>")
+    endforeach()
 endif()

@@ -47,7 +47,7 @@ class Help:
     lists: dict[str, list[tuple[str, str]]] = field(default_factory=dict)  # by title: terms and their descriptions
     notes: list[str] = field(default_factory=list)  # paragraphs, as they were printed
     examples: list[str] = field(default_factory=list)  # lines
-    commands: list["Help"] = field(default_factory=list)
+    commands: list[Help] = field(default_factory=list)
 
 
 def output_of(programs: Path, words: list[str]) -> str:

@@ -3,9 +3,10 @@
 set(static_dir ${CMAKE_BINARY_DIR}/static)
 set(build_libzmq ${CMAKE_CURRENT_LIST_DIR}/build_libzmq)
 add_custom_command(OUTPUT ${static_dir}/libzmq.a DEPENDS ${build_libzmq} ${zmq_LINK_LIBRARIES} VERBATIM
-    COMMAND ${build_libzmq} ${CMAKE_LIBRARY_ARCHITECTURE} ${static_dir})
+    COMMAND ${build_libzmq} ${CMAKE_LIBRARY_ARCHITECTURE} ${CMAKE_CXX_COMPILER} ${static_dir})
 add_custom_target(static_libzmq DEPENDS ${static_dir}/libzmq.a)
 add_custom_target(static_programs)
+pkg_check_modules(static_ssl REQUIRED QUIET libssl)
 
 # Naming the archives as files keeps their shared dependencies out.
 function(sedge_static_program program name)
@@ -18,10 +19,15 @@ function(sedge_static_program program name)
     add_dependencies(${target} static_libzmq ${program} ${libraries})
     list(TRANSFORM libraries REPLACE ".+" "$<TARGET_FILE:\\0>")
     target_link_libraries(${target} PRIVATE sedge_options ${libraries} ${static_dir}/libzmq.a
-        -lsodium -llmdb -lssl -lcrypto -lzstd -llz4 -lz -lsnappy -latomic)
+        -lsodium -llmdb ${static_ssl_STATIC_LDFLAGS} -lzstd -llz4 -lz -lsnappy -latomic)
     target_link_options(${target} PRIVATE LINKER:--gc-sections,-z,relro,-z,now)
+    # Some builds of libstdc++.a refer to these only weakly, and would call a null pointer.
+    foreach(function cond_broadcast cond_destroy cond_signal cond_wait create detach getspecific join
+            key_create key_delete mutex_lock mutex_unlock once rwlock_rdlock rwlock_unlock rwlock_wrlock setspecific)
+        target_link_options(${target} PRIVATE LINKER:-u,pthread_${function})
+    endforeach()
     if(CMAKE_SIZEOF_VOID_P EQUAL 4)
-        # Debian 12 has no static PIE for armhf. A Raspberry Pi 5 runs 32-bit programs with pages of 16 KB.
+        # Debian has no static PIE for armhf. A Raspberry Pi 5 runs 32-bit programs with pages of 16 KB.
         target_link_options(${target} PRIVATE -static LINKER:-z,max-page-size=65536)
     else()
         target_link_options(${target} PRIVATE -static-pie)

@@ -57,7 +57,7 @@ def all_parts() -> Parts:
         "packages": "scripts/test_packages",
         "franz_go": "scripts/test_kafka",
         "languages": "scripts/test_languages",
-        "debian_13": "scripts/test_debian_13",
+        "debian_14": "scripts/in_debian_14 scripts/test",
         **{f"arm.{name}": f"scripts/test_arm {name}" for name in ("arm64", "armhf")},
         **dict(_fuzzing()),
         "bench.limits": "scripts/bench --rounds 3 --check",

@@ -23,7 +23,7 @@ YEAR_2100_S = 4_102_444_800
 
 
 def program_for(architecture, name):
-    return Path(__file__).resolve().parents[2] / "build" / architecture / "static/bin" / name
+    return Path(__file__).resolve().parents[2] / "build/debian-14" / architecture / "static/bin" / name
 
 
 def on_arm(node, architecture=ARCHITECTURE, page_bytes=4096):

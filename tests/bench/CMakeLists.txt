@@ -1,5 +1,4 @@
 # The benchmarks run, tiny and without a bound on any figure, so that they do not rot.
-find_program(SEDGE_PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
 
 if(TARGET sedged AND TARGET sedge_cli)
     sedge_test(NAME bench.table

@@ -1,5 +1,4 @@
 # Real processes, real sockets, real disks: each test_<name>.py is cluster.<name>.
-find_program(SEDGE_PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
 
 # The disk that loses power needs FUSE; its tests say so and are skipped without it.
 pkg_check_modules(fuse3 IMPORTED_TARGET fuse3)
@@ -26,7 +25,11 @@ foreach(story ${stories})
     if(NOT name STREQUAL "powerfs" AND NOT (TARGET sedged AND TARGET sedge_cli))
         continue()  # a story needs the programs
     endif()
-    sedge_test(NAME cluster.${name}
+    set(needs "")
+    if(name STREQUAL "static_programs")
+        set(needs static_programs)
+    endif()
+    sedge_test(NAME cluster.${name} NEEDS ${needs}
              COMMAND ${SEDGE_PYTHON} -m pytest -q --tb=short -rs -p no:cacheprovider --basetemp=${CMAKE_CURRENT_BINARY_DIR}/${name} ${story}
              WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
     set(labels cluster)

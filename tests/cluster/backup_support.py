@@ -13,7 +13,7 @@ import msgpack
 from harness import Sedge
 from harness.batch import crc32c
 
-FIRST_LINE = b"sedge-backup 1\n"
+FIRST_LINE = b"sedge-backup 4\n"
 
 
 def records(sedge: Sedge, topic: str) -> list[dict[str, Any]]:

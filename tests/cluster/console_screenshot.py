@@ -1,4 +1,4 @@
-"""Usage: /usr/bin/python3 -B tests/cluster/console_screenshot.py FOLDER
+"""Usage: .venv/bin/python -B tests/cluster/console_screenshot.py FOLDER
 
 Runs a mesh of five nodes under a light load, and saves pictures of the web console.
 `mesh.png` is docs/guide/console.png.

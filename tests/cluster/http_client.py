@@ -117,7 +117,7 @@ class Api:
 class Certificates:
     """A CA in a folder, which `root` may have signed. NAME.pem and NAME.key are made on first use."""
 
-    def __init__(self, folder: Path, root: "Certificates | None" = None) -> None:
+    def __init__(self, folder: Path, root: Certificates | None = None) -> None:
         self.folder = folder
         folder.mkdir(exist_ok=True)
         self.ca = str(folder / "ca.pem")

@@ -48,7 +48,7 @@ def is_admitted(device):
     try:
         if device.connack() == 0:
             return True
-    except (AssertionError, OSError):
+    except AssertionError, OSError:
         pass
     device.socket.close()
     return False

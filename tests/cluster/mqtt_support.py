@@ -88,7 +88,7 @@ class Device:
         self.paho.on_connect = self.paho.on_subscribe = lambda _client, _data, *more: self.responses.put(more)
         self.paho.on_unsubscribe = self.paho.on_connect
 
-    def connect(self, node: Node) -> "Device":
+    def connect(self, node: Node) -> Device:
         self.paho.loop_stop()
         session = properties(PacketTypes.CONNECT, SessionExpiryInterval=self.expiry_s)
         more = {"clean_start": not self.expiry_s, "properties": session} if self.version == V5 else {}
@@ -99,7 +99,7 @@ class Device:
         self.has_session = bool(flags["session present"])
         return self
 
-    def subscribe(self, topic_filter: str, qos: int = 1, identifier: int = 0, **options: Any) -> "Device":
+    def subscribe(self, topic_filter: str, qos: int = 1, identifier: int = 0, **options: Any) -> Device:
         if self.version == V5:
             extra = properties(PacketTypes.SUBSCRIBE, SubscriptionIdentifier=identifier) if identifier else None
             self.paho.subscribe(topic_filter, options=SubscribeOptions(qos, **options), properties=extra)

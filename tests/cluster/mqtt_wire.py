@@ -73,7 +73,7 @@ class Wire:
             self.socket = tls.wrap_socket(self.socket, server_hostname=host)
         self.has_session = False
 
-    def send(self, *packets: bytes) -> "Wire":
+    def send(self, *packets: bytes) -> Wire:
         self.socket.sendall(b"".join(packets))
         return self
 
@@ -107,7 +107,7 @@ class Wire:
         self.has_session = bool(body[0])
         return body[1]
 
-    def connected(self, client_id: str = "", **options: object) -> "Wire":
+    def connected(self, client_id: str = "", **options: object) -> Wire:
         assert self.send(connect(client_id, **options)).connack() == 0
         return self
 

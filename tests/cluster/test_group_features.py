@@ -55,7 +55,7 @@ class Reader:
         with open(path, "wb") as out:
             self.process = sedge.spawn("consume", *words, stdout=out, stderr=subprocess.PIPE)
 
-    def __enter__(self) -> "Reader":
+    def __enter__(self) -> Reader:
         return self
 
     def __exit__(self, *_: object) -> None:

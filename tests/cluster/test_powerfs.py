@@ -4,6 +4,7 @@ import mmap
 import os
 import signal
 import subprocess
+import sys
 
 import pytest
 
@@ -90,7 +91,7 @@ def test_mapped_writes_are_seen_and_synced(powerfs, file):
 
 
 def test_kill_inside_a_sync_comes_before_its_effect(powerfs, file):
-    writer = subprocess.Popen(["/usr/bin/python3", "-c", f"""
+    writer = subprocess.Popen([sys.executable, "-c", f"""
 import os, sys
 file = os.open({str(file)!r}, os.O_RDWR)
 sys.stdin.readline()

@@ -32,7 +32,7 @@ def receive(manager, wait_s):
     manager.settimeout(wait_s)
     try:
         return manager.recv(1024)
-    except (TimeoutError, BlockingIOError):
+    except TimeoutError, BlockingIOError:
         return None
 
 

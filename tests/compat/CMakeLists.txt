@@ -1,5 +1,4 @@
 # What earlier releases stored and offered still works. Folder vN holds the samples of format version N.
-find_program(SEDGE_PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
 
 add_executable(compat_recode recode.cc)
 target_link_libraries(compat_recode PRIVATE sedge_options sedge_schema)
@@ -47,7 +46,5 @@ sedge_release_test(upgrade_mqtt)
 sedge_release_test(upgrade_sites)
 
 if(NOT CMAKE_CXX_FLAGS_DEBUG MATCHES "sanitize" OR NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
-    sedge_compat_test(library package)
-    sedge_compat_test(structs package)
     sedge_compat_test(examples "package;long")
 endif()

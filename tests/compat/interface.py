@@ -176,10 +176,7 @@ def observe_http(node):
 
     wait_until(lambda: node.metric("sedge_messages_received_total") >= len(COMMANDS), "the metrics are current")
     metrics = get("/metrics")[1]
-    try:
-        routes = json.loads(get("/api/v1/openapi.json")[1])["paths"]
-    except urllib.error.HTTPError:  # release 0.1
-        routes = {}
+    routes = json.loads(get("/api/v1/openapi.json")[1])["paths"]
     return {
         "routes": {path: dict.fromkeys(sorted(HTTP_METHODS & each.keys()), True) for path, each in routes.items()},
         "/healthz": get("/healthz")[0],

@@ -28,10 +28,6 @@ class Release:
         """Whether today's programs write a newer storage format. Each format has a folder of samples."""
         return (HERE / f"v{self.storage_format + 1}").is_dir()
 
-    @property
-    def api_level(self) -> int:
-        return int(self.version.split(".")[1])
-
     def unpack(self, folder: Path, *paths: str) -> Path:
         """Writes these paths of its source tree into `folder`."""
         git = ["git", "-C", HERE.parents[1]]

@@ -164,6 +164,6 @@ def test_a_restore_into_the_releases_mesh_adds_nothing_that_dials(new_node: NewN
     Sedge(site).run("backup", tmp_path / "backup")
     sedge = Sedge(old)
     assert "upgrade all nodes first; --no-links" in failure(sedge, 5, "restore", tmp_path / "backup")
-    assert b"sedge zmq add scanner" in sedge.run("restore", tmp_path / "backup", "--no-links").stderr
+    assert "sedge zmq add scanner" in failure(sedge, 5, "restore", tmp_path / "backup", "--no-links")
     assert sedge.json("link", "list")["links"] == sedge.json("zmq", "list")["entries"] == []
     assert values_in(old) == ["first"]

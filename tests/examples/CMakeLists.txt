@@ -2,7 +2,6 @@
 if(CMAKE_CXX_FLAGS_DEBUG MATCHES "sanitize" AND CMAKE_BUILD_TYPE STREQUAL "Debug")
     return()
 endif()
-find_program(SEDGE_PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
 
 add_subdirectory(${PROJECT_SOURCE_DIR}/client/examples/cpp cpp)
 get_directory_property(examples DIRECTORY ${PROJECT_SOURCE_DIR}/client/examples/cpp BUILDSYSTEM_TARGETS)

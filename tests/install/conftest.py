@@ -11,7 +11,7 @@ sys.path.append(str(Path(__file__).resolve().parents[1] / "cluster"))
 
 from harness import Net
 
-TOOLS = ["libnss-systemd", "g++", "curl", "openssh-server", "sudo", "mosquitto-clients", "keepalived"]
+TOOLS = ["libnss-systemd", "curl", "openssh-server", "sudo", "mosquitto-clients", "keepalived"]
 
 
 def pytest_addoption(parser):

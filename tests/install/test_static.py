@@ -35,9 +35,9 @@ def sedge(root, words, **how):
     return run("chroot", root, "/bin/sedge", *words.split(), **how)
 
 
-def test_two_files_are_enough_even_for_utf_16(empty_root, start_node):
-    (empty_root / "sedge.toml").write_text('data = "données"\n', encoding="utf-16")
-    (empty_root / "lines").write_text("größe\n", encoding="utf-16")
+def test_two_files_are_enough(empty_root, start_node):
+    (empty_root / "sedge.toml").write_text('data = "données"\n')
+    (empty_root / "lines").write_text("größe\n")
     start_node("--config", "sedge.toml")
     sedge(empty_root, "topic create t")
     sedge(empty_root, "produce t -z zstd lines")
@@ -83,6 +83,13 @@ def test_install_script_needs_only_busybox(unpacked, tmp_path):
     assert refused.returncode == 1 and "SEDGE_OPEN=true" in refused.stderr
     assert (tmp_path / "usr/local/bin/sedged").read_text() == "of an earlier release"
     assert "Installed" in run(*inside, "SEDGE_OPEN=true", "sedge/install")
+
+    for saved in ('name = "a"'.encode("utf-16"), "name = “a”".encode(), "# Tromsø\n".encode("cp1252")):
+        (tmp_path / "etc/sedge/sedge.toml").write_bytes(saved)
+        refused = subprocess.run([*inside, "sedge/install"], capture_output=True, text=True, timeout=PATIENCE_S)
+        assert refused.returncode == 1 and "UTF-8" in refused.stderr
+    (tmp_path / "etc/sedge/sedge.toml").write_text('\ufefflabels = { town = "Tromsø" }  # “ø”\r\n')
+    assert "Installed" in run(*inside, "sedge/install")
 
 
 def test_tarball_carries_the_licences(unpacked):

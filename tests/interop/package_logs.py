@@ -17,7 +17,7 @@ def lines_of(path: Path) -> list[str]:
     """The lines that have a word, with single spaces between the words. An unreadable file has none."""
     try:
         content = gzip.decompress(path.read_bytes()) if path.suffix == ".gz" else path.read_bytes()
-    except (OSError, EOFError):
+    except OSError, EOFError:
         return []
     return [" ".join(words) for line in content.decode(errors="replace").splitlines() if (words := line.split())]
 

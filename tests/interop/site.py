@@ -37,7 +37,7 @@ class Site:
         self._feeds: list[Feed] = []
         self._clean_up = ExitStack()
 
-    def __enter__(self) -> "Site":
+    def __enter__(self) -> Site:
         with ExitStack() as stack:
             self.folder.mkdir()
             stack.callback(shutil.rmtree, self.folder, ignore_errors=True)

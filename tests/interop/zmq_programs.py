@@ -14,17 +14,13 @@ from harness import Nodes, Sedge
 from harness.plain import add_entry, free_endpoint, runner_of
 from link_support import create_link
 
-from . import OUTPUT
 from .jvm import PATIENCE_S
 
 
 def install():
     subprocess.run([Path(__file__).parents[2] / "scripts/setup", "--zmq-programs"], check=True)
-    folder = OUTPUT / "python"
-    if not (folder / "imagezmq").exists():
-        pip = [sys.executable, "-m", "pip", "install", "--quiet", "--no-deps", "--target", folder]
-        subprocess.run([*pip, "imagezmq==1.2.0"], check=True)
-    sys.path.append(str(folder))
+    pip = [sys.executable, "-m", "pip", "install", "--quiet"]
+    subprocess.run([*pip, "imagezmq==1.2.0", "numpy", "jupyter-client", "ipykernel"], check=True)
     importlib.invalidate_caches()
 
 
@@ -157,7 +153,7 @@ graph.run()
         options = ["--node", self.node.data.name, "-c", "stop_reply="]
         address = add_entry(self.node, "radio", "rep", *options, topic="samples")
         self.file.touch()
-        process = subprocess.Popen([sys.executable, "-c", self.FLOW_GRAPH, address, self.file])
+        process = subprocess.Popen(["/usr/bin/python3", "-c", self.FLOW_GRAPH, address, self.file])
         site.at_exit(process.wait)
         site.at_exit(process.kill)
 

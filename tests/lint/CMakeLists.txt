@@ -1,5 +1,4 @@
 # The house rules, as tests: lint.<name> runs check_<name>.py.
-find_program(SEDGE_PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
 
 file(GLOB checks CONFIGURE_DEPENDS check_*.py)
 foreach(check ${checks})

@@ -7,7 +7,6 @@ if(NOT CMAKE_CXX_FLAGS_DEBUG MATCHES "sanitize" OR NOT CMAKE_BUILD_TYPE STREQUAL
 endif()
 
 # libsedge as a dependency of an application with clashing header names: installed, and built from source.
-find_program(SEDGE_PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
 if(TEST package.client)
     foreach(name installed from_source)
         sedge_test(NAME package.${name}

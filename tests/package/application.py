@@ -18,7 +18,7 @@ SOURCES = {
     "plugin.cc": """
         #include "schema/status.h"
         #include <sedge/sedge.h>
-        #include <client/producer.h>
+        #include <sedge/client/producer.h>
 
         int plugin() {
             sedge::Producer producer({.nodes = {"127.0.0.1:1"}, .connect_timeout_ms = 10});

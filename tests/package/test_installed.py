@@ -17,30 +17,10 @@ def prefix(tmp_path_factory):
 
 
 def test_find_package(prefix, tmp_path):
-    application.write_application(tmp_path, "find_package(sedge 0.1 REQUIRED)")
+    application.write_application(tmp_path, "find_package(sedge 0.4 REQUIRED)")
     application.build_application(tmp_path, tmp_path / "build", f"-DCMAKE_PREFIX_PATH={prefix}")
     assert run(tmp_path / "build/app") == OUTPUT
-    assert application.plugin_flags(tmp_path / "build") == {"-Dplugin_EXPORTS", "-fPIC", "-DSEDGE_API_LEVEL=1"}
-
-
-@pytest.mark.parametrize(
-    ("dependency", "level"),
-    [
-        ("find_package(sedge REQUIRED)", None),
-        ("find_package(sedge 0.2 REQUIRED)", None),
-        ("find_package(sedge 0.1.0 REQUIRED)", 1),
-        ("set(SEDGE_API_LEVEL 2)\nfind_package(sedge 0.1 REQUIRED)", 2),
-        ("find_package(sedge REQUIRED)\nfind_package(sedge 0.1 REQUIRED)", 1),
-        ("find_package(sedge 0.2 REQUIRED)\nadd_subdirectory(old)", None),
-    ],
-)
-def test_the_wanted_version_sets_the_api_level(prefix, tmp_path, dependency, level):
-    application.write_application(tmp_path, dependency)
-    application.write_files(tmp_path, {"old/CMakeLists.txt": "find_package(sedge 0.1 REQUIRED)\n"})
-    options = [*application.NINJA, "-DCMAKE_EXPORT_COMPILE_COMMANDS=ON", f"-DCMAKE_PREFIX_PATH={prefix}"]
-    run("cmake", "-S", tmp_path, "-B", tmp_path / "build", *options)
-    levels = {flag for flag in application.plugin_flags(tmp_path / "build") if "SEDGE" in flag}
-    assert levels == ({f"-DSEDGE_API_LEVEL={level}"} if level else set())
+    assert application.plugin_flags(tmp_path / "build") == {"-Dplugin_EXPORTS", "-fPIC"}
 
 
 def test_pkg_config(prefix, tmp_path):
@@ -56,7 +36,7 @@ def test_pkg_config(prefix, tmp_path):
 @pytest.mark.parametrize("own_first", [True, False])
 def test_an_own_header_wins_and_libsedge_never_includes_it(prefix, tmp_path, flag, own_first):
     headers = prefix / "include/sedge"
-    names = [str(path.relative_to(headers)) for path in headers.glob("*/*.h") if path.parent.name != "unprefixed"]
+    names = [str(path.relative_to(headers)) for path in headers.glob("*/*.h")]
     assert "schema/status.h" in names and "client/producer.h" in names
     application.write_files(tmp_path / "own", dict.fromkeys(names, "own_header\n"))
     folders = [[flag, tmp_path / "own"], pkg_config(prefix, "--cflags")]

@@ -1,5 +1,4 @@
 # What a client in another language needs must be true for one: an independent client, written from PROTOCOL.md alone.
-find_program(SEDGE_PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
 
 set(pytest ${SEDGE_PYTHON} -m pytest -q --tb=short -rs -p no:cacheprovider)
 

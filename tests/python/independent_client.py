@@ -16,7 +16,7 @@ import time
 import lz4.frame
 import msgpack
 import zmq
-import zstandard
+from compression import zstd
 
 VERSION = 1
 MAX_FRAME_BYTES = 8 << 20
@@ -97,14 +97,14 @@ def partition_of(key, partitions):
 
 def _compress(codec, body):
     if codec == "zstd":
-        return zstandard.ZstdCompressor().compress(body)
+        return zstd.compress(body)
     return lz4.frame.compress(body) if codec == "lz4" else body
 
 
 def _decompress(codec, body):
     """Reads no more than one byte above the limit, whatever the frame says of its size."""
     if codec == "zstd":
-        return zstandard.ZstdDecompressor(max_window_size=MAX_BODY_BYTES).stream_reader(body).read(MAX_BODY_BYTES + 1)
+        return zstd.ZstdDecompressor().decompress(body, MAX_BODY_BYTES + 1)
     return lz4.frame.LZ4FrameDecompressor().decompress(body, max_length=MAX_BODY_BYTES + 1) if codec == "lz4" else body
 
 
@@ -150,7 +150,7 @@ def _read_batch(header, data, stamped):
         for delta, key, value, *headers in unpacker:
             records.append(Record(value, key, [tuple(h) for h in headers[0]] if headers else [], header.base_timestamp_ms + delta,
                                   header.base_offset + len(records)))
-    except (TypeError, ValueError, RuntimeError, EOFError, zstandard.ZstdError, msgpack.UnpackException) as error:
+    except (TypeError, ValueError, RuntimeError, EOFError, zstd.ZstdError, msgpack.UnpackException) as error:
         raise Corrupt(f"the body is malformed: {error}") from error
     if len(records) != header.count:
         raise Corrupt(f"{len(records)} records instead of {header.count}")

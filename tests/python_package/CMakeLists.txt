@@ -1,5 +1,4 @@
 # The package client/python, used from the source tree: each test_<name>.py is python_package.<name>.
-find_program(SEDGE_PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
 
 file(GLOB files CONFIGURE_DEPENDS test_*.py)
 foreach(file ${files})

@@ -95,8 +95,6 @@ class TamperingProxy:
     """
 
     def __init__(self, node_address):
-        self.newest_version = 2
-        """With 1, the proxy rejects requests as a node of release 0.1 does."""
         self.on_request = lambda api, fields: None
         self.on_response = lambda api, frames: frames
         self._node_address = node_address
@@ -131,7 +129,7 @@ class TamperingProxy:
         unpacker = msgpack.Unpacker()
         unpacker.feed(frames[0])
         version, api, correlation_id, fields = unpacker.unpack()
-        verdict = self.on_request(api, fields) if version <= self.newest_version else "unsupported_version"
+        verdict = self.on_request(api, fields)
         if verdict is None:
             self._apis[client, correlation_id] = api
             self._back_of(client).send_multipart(frames)

@@ -6,7 +6,7 @@ import pytest
 import sedge
 
 from harness import wait_until
-from support import PATIENCE_S, fill, numbers, take, values
+from support import PATIENCE_S, numbers, take, values
 
 NOON_MS = 1_750_000_000_000
 
@@ -92,17 +92,6 @@ def test_the_members_of_a_group_need_the_same_filter(node, wide_topic):
             with pytest.raises(sedge.InconsistentProtocolError, match="another filter"):
                 join(**other)
         wait_until(lambda: first.poll(0) or second.poll(0) or len(second.assignment()) == 2, "they share")
-
-
-@pytest.mark.parametrize("group", [None, "old"])
-@pytest.mark.parametrize(("version", "error"), [(1, sedge.UnsupportedVersionError), (2, sedge.UnknownApiError)])
-def test_an_older_node_sends_no_unfiltered_records(node, proxy, topic, group, version, error):
-    fill(node.address, topic, numbers(3), key=b"other")
-    proxy.newest_version = version
-    proxy.on_request = lambda api, _: "unknown_api" if api == "fetch_filtered" else None
-    with pytest.raises(error, match="filter by key or time needs release 0.3"):
-        with sedge.Consumer(proxy.address, topic, group=group, keys="wanted", direct=False) as consumer:
-            consumer.poll(PATIENCE_S)
 
 
 @pytest.mark.parametrize(

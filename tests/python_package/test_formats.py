@@ -8,12 +8,12 @@ import json
 import random
 import re
 import struct
+from compression import zstd
 
 import lz4.frame
 import msgpack
 import pytest
 import sedge
-import zstandard
 from crc32c import crc32c
 from sedge._admin import decoding
 from sedge._admin.passwords import derive_verifier
@@ -212,8 +212,8 @@ def test_every_flipped_bit_of_a_batch_is_noticed():
 def test_compressed_bodies_are_bounded():
     zeros = bytes(limits.DECOMPRESSED_BYTES + 1)
     for codec, bomb in (
-        (compression.ZSTD, zstandard.compress(zeros, 1)),
-        (compression.ZSTD, zstandard.ZstdCompressor(level=1, write_content_size=False).compress(zeros)),
+        (compression.ZSTD, zstd.compress(zeros, 1)),
+        (compression.ZSTD, zstd.compress(zeros, options={zstd.CompressionParameter.content_size_flag: 0})),
         (compression.LZ4, lz4.frame.compress(zeros)),
     ):
         with pytest.raises(sedge.CorruptBatchError):
@@ -283,9 +283,11 @@ def test_key_files_read_alike_however_they_were_saved(tmp_path):
     pair = KeyPair(tmp_path, "alice")
     text = pair.secret_file.read_text()
     for variant in (text.replace("\n", "\r\n"), text.replace('"', "'").replace("    ", "\t"), text.rstrip()):
-        for encoding in ("utf-8", "utf-8-sig", "utf-16"):
+        for encoding in ("utf-8", "utf-8-sig"):
             keys = parse_certificate("file", variant.encode(encoding))
             assert keys == {"public-key": pair.public, "secret-key": pair.secret}
+    with pytest.raises(sedge.KeyFileError, match="line 1 is not UTF-8; .*iconv"):
+        parse_certificate("file", text.encode("utf-16"))
 
 
 def test_damaged_key_files_never_show_the_secret():
@@ -296,7 +298,10 @@ def test_damaged_key_files_never_show_the_secret():
             parse_certificate("file", mutate(generator, b'curve\n    secret-key = "' + secret + b'"\n'))
         except sedge.KeyFileError as error:
             messages_seen.add(re.sub(r"line \d+", "line N", str(error)))
-    assert messages_seen == {"file, line N: secret-key is not a key of 40 Z85 characters"}
+    assert messages_seen == {
+        "file, line N: secret-key is not a key of 40 Z85 characters",
+        "file: line N is not UTF-8; convert the text with `iconv -f ENCODING -t UTF-8`",
+    }
 
 
 def test_a_missing_path_with_40_characters_of_z85_is_no_pasted_key(tmp_path, monkeypatch):

@@ -104,15 +104,6 @@ def test_a_refusal_of_if_absent_after_a_lost_attempt_is_unconfirmed(proxy, setti
         assert raised.value.outcome_unknown
 
 
-def test_an_older_node_stores_no_write_without_its_condition(proxy, admin, topic):
-    proxy.on_request = lambda api, _: "unknown_api" if api in ("produce_if", "get_key") else None
-    with sedge.KeyValues(proxy.address, direct=False) as store:
-        for call in (lambda: store.put(topic, "k", "v", if_absent=True), lambda: store.get(topic, "k")):
-            with pytest.raises(sedge.UnknownApiError, match="needs release 0.3"):
-                call()
-    assert admin.list_offsets(topic) == {(topic, 0): 0}
-
-
 def test_a_listing_knows_which_numbers_of_partitions_a_topic_has_had(node, admin, store, name):
     admin.create_topic(name, partitions=3, config={"cleanup": "compact"})
     for value, timestamp_ms in ((b"old", 4_000_000_000_000), (b"new", 1000)):

@@ -70,7 +70,7 @@ def test_a_link_enrols_with_an_invitation(admin, node, new_node, topic, tmp_path
     send(node, topic, b"71.5")
     assert wait_copied(admin, "invited", 1).delivery == "exactly once"
 
-    for encoding in ("utf-8", "utf-8-sig", "utf-16"):
+    for encoding in ("utf-8", "utf-8-sig"):
         file.write_bytes(text.replace("\n", "\r\n").encode(encoding))
         assert admin.create_link("invited", **options) == link
     for content, words in ((text[:-2], "cut short"), ("remote = hub", "not one of"), ("", "empty")):
@@ -88,7 +88,7 @@ def test_links_to_kafka_and_mqtt_sign_in_over_tls(admin, node, new_node, topic, 
     far.run("user", "add", "oslo", "--password-stdin", stdin=b"two words")
     far.run("acl", "allow", "oslo", "manage", "--topic", "*", "--group", "*", "--transactional-id", "*")
     far.run("topic", "create", topic)
-    (tmp_path / "password").write_bytes("two words\r\n".encode("utf-16"))
+    (tmp_path / "password").write_bytes("two words\r\n".encode("utf-8-sig"))
     send(node, topic, b"no key")
     send(node, topic, b"71.5", key=b"boiler")
 
@@ -129,24 +129,6 @@ def test_the_options_are_those_of_the_command_line(admin, node, tmp_path):
     with pytest.raises(sedge.LinkExistsError):
         admin.create_link("all", remotes, proxy=f"http://ann:other@{LOOPBACK}", **more, **options)
     admin.delete_link("all")
-
-
-@pytest.mark.parametrize(
-    ("remote", "options"),
-    [
-        (f"kafka://{LOOPBACK}", {}),
-        (f"mqtt://{LOOPBACK}", {}),
-        (LOOPBACK, {"proxy": LOOPBACK}),
-        (LOOPBACK, {"keys": "a/#"}),
-    ],
-)
-def test_a_node_of_release_0_2_gets_no_link_that_it_would_run_wrongly(proxy, remote, options):
-    proxy.on_request = lambda api, _: "unknown_api" if api == "create_extended_link" else None
-    with sedge.Admin(proxy.address, timeout=PATIENCE_S) as admin:
-        with pytest.raises(sedge.UnknownApiError, match=r"needs release 0\.3"):
-            admin.create_link("old", remote, push="t", paused=True, **options)
-        admin.create_link("old", LOOPBACK, push="t", paused=True)
-        admin.delete_link("old")
 
 
 def test_wrong_arguments_are_named_without_their_secrets(admin, tmp_path):

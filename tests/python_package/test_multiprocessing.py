@@ -58,9 +58,8 @@ def test_the_records_of_a_pool_are_stored(run, node, topic, method, main):
     assert sorted(values(read_all(node.address, topic))) == numbers(4)
 
 
-@pytest.mark.parametrize("method", ["forkserver", "spawn"])
-def test_a_producer_created_at_import_is_flushed(run, node, topic, method):
-    assert run("in_process(send, 0)", "producer()", method) == (0, "", "")
+def test_a_producer_created_at_import_is_flushed(run, node, topic):
+    assert run("in_process(send, 0)", "producer()", "spawn") == (0, "", "")
     assert values(read_all(node.address, topic)) == numbers(1)
 
 

@@ -186,7 +186,7 @@ def test_an_unknown_outcome_stops_both_clients_until_it_is_known(node, admin, pr
 
 def test_a_transaction_that_cannot_begin_takes_the_consumer_back(node, proxy, name, topic):
     fill(node.address, topic, numbers(2))
-    proxy.newest_version = 1
+    proxy.on_request = lambda api, _: "unsupported_version" if api == "init_transactions" else None
     with new_producer(proxy.address, name) as producer, new_member(node.address, topic) as consumer:
         take(consumer, 2)
         with pytest.raises(sedge.UnsupportedVersionError), producer.transaction(consumer):

@@ -7,32 +7,6 @@ from harness import wait_until
 from support import PATIENCE_S, fill, numbers, read_to_end, take, values
 
 
-def test_reading_falls_back_for_a_node_of_release_0_1(node, proxy, topic):
-    proxy.newest_version = 1
-    fill(proxy.address, topic, numbers(3), headers={"unit": "kelvin"})
-    with sedge.Consumer(proxy.address, topic, group=topic, start=-2) as consumer:
-        assert values(take(consumer, 2)) == numbers(2, 1)
-        consumer.commit()
-        with pytest.raises(sedge.UnsupportedVersionError):
-            consumer.commit(metadata="would be ignored")
-    with pytest.raises(sedge.UnsupportedVersionError):
-        sedge.Consumer(proxy.address, topic, group=topic, instance="would be ignored")
-
-
-def test_a_hole_is_no_gap_for_a_reader_that_has_fallen_back(node, proxy, topic):
-    fill(node.address, topic, numbers(1))
-    proxy.newest_version, gaps = 1, []
-    with sedge.Consumer(proxy.address, topic, on_gap=gaps.append) as consumer:
-        take(consumer, 1)
-        proxy.newest_version = 2
-        with sedge.Producer(node.address, transactional_id=topic, timeout=PATIENCE_S) as producer:
-            with producer.transaction() as transaction:
-                transaction.send(topic, b"aborted").result()
-                transaction.abort()
-        fill(node.address, topic, [b"after"])
-        assert values(take(consumer, 1)) == [b"after"] and gaps == []
-
-
 def test_nil_and_many_headers(node, topic):
     headers = [(("nil", None), ("empty", b"")), tuple((f"h{n}", b"v") for n in range(100)), ()]
     with sedge.Producer(node.address, compression="lz4") as producer:

@@ -1,5 +1,3 @@
-find_program(SEDGE_PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
-
 sedge_test(NAME release.release_check
          COMMAND ${SEDGE_PYTHON} -B -m pytest -q --tb=short -p no:cacheprovider
                  --basetemp=${CMAKE_CURRENT_BINARY_DIR}/trees test_release_check.py

@@ -96,10 +96,9 @@ sedge_test(NAME sim.damaged_moves COMMAND sedge-mesh-sim --scenario damaged_move
 sedge_test(NAME sim.growing COMMAND sedge-mesh-sim --scenario growing --seeds 15)
 set_tests_properties(sim.moves sim.moving_groups sim.restored_coordinator sim.broken_paths sim.restored_sole sim.restored_only_voter sim.damaged_moves sim.growing PROPERTIES TIMEOUT 600 LABELS "sim")
 # Deleted topics are forgotten, and a quorum is forced.
-foreach(scenario forgetting force_quorum)
-    sedge_test(NAME sim.${scenario} COMMAND sedge-mesh-sim --scenario ${scenario} --seeds 40)
-    set_tests_properties(sim.${scenario} PROPERTIES TIMEOUT 600 LABELS "sim")
-endforeach()
+sedge_test(NAME sim.forgetting COMMAND sedge-mesh-sim --scenario forgetting --seeds 40)
+sedge_test(NAME sim.force_quorum COMMAND sedge-mesh-sim --scenario force_quorum --seeds 100)
+set_tests_properties(sim.forgetting sim.force_quorum PROPERTIES TIMEOUT 600 LABELS "sim")
 
 # Disk budgets and purges.
 sedge_test(NAME sim.budget COMMAND sedge-mesh-sim --scenario budget --seeds 30)

@@ -38,7 +38,7 @@ inline std::optional<node::JournalEntry> entry_at_restart(CursorBug bug, node::J
     for (const auto& [name, topic] : catalogue.topics()) {
         for (const auto& partition : topic->partitions) partition->origins.reset();
     }
-    entry.payload = SharedBytes::take(node::encode_checkpoint(catalogue, node::has_running_time(entry.payload.view())));
+    entry.payload = SharedBytes::take(node::encode_checkpoint(catalogue));
     return entry;
 }
 

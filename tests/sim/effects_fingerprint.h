@@ -17,8 +17,8 @@ class EffectsFingerprint {
     explicit EffectsFingerprint(Fingerprint& into) : into_(into) {}
 
     void add(const node::Effects& effects) {
-        const auto& [writes, reads, sends, releases, peer_sends, stream, remarks, feature_level, age_clock] = effects;
-        fold_all(writes, reads, sends, releases, peer_sends, stream, remarks, feature_level);
+        const auto& [writes, reads, sends, releases, peer_sends, stream, remarks, age_clock] = effects;
+        fold_all(writes, reads, sends, releases, peer_sends, stream, remarks);
         fold_all(age_clock.wall_offset_ms, age_clock.running_offset_ms, age_clock.running_clock);
     }
 
@@ -33,8 +33,10 @@ class EffectsFingerprint {
         for (const Value& value : values) fold(value);
     }
     template <class Strong>
-    requires requires(Strong id) { id.value; }
-    void fold(const Strong& id) { fold(id.value); }
+        requires requires(Strong id) { id.value; }
+    void fold(const Strong& id) {
+        fold(id.value);
+    }
     void fold(std::uint64_t number) { into_.add(number); }
     void fold(const Buffer& bytes) { into_.add(ByteView(bytes)); }
     void fold(const SharedBytes& bytes) { into_.add(bytes.view()); }

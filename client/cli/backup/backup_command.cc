@@ -12,6 +12,7 @@
 #include "client/cli/clocks.h"
 #include "schema/topics/mqtt_topics.h"
 #include "schema/topics/topic_ancestors.h"
+#include "schema/util/format.h"
 #include "schema/util/quantity.h"
 
 namespace sedge::cli::backup {
@@ -232,9 +233,9 @@ std::size_t BackupRun::copy_for(const TopicInfo& topic) {
     const auto ended = ended_.extract(topic.name);
     if (!is_new && (ended || manifest_.copies[newest->second].id != topic.id)) {
         manifest_.copies[newest->second].state = CopyState::replaced;
-        report_.note("topic '" + topic.name + "' " + why_copied_anew(ended ? ended.mapped() : Outcome::recreated) +
-                     ", so it is copied anew; `sedge restore --copy " + std::to_string(newest->second + 1) +
-                     "` restores the earlier records");
+        report_.note(
+            formatted("topic '{}' {}, so it is copied anew; `sedge restore --copy {}` restores the earlier records",
+                      topic.name, why_copied_anew(ended ? ended.mapped() : Outcome::recreated), newest->second + 1));
         newest->second = manifest_.copies.size();
     }
     if (newest->second == manifest_.copies.size()) manifest_.copies.push_back({topic.name, topic.id});

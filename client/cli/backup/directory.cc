@@ -9,6 +9,9 @@
 #include <filesystem>
 #include <system_error>
 
+#include "schema/util/format.h"
+#include "schema/util/unique_fd.h"
+
 namespace sedge::cli::backup {
 namespace {
 
@@ -20,8 +23,7 @@ constexpr mode_t kPrivateFileMode = 0600, kPrivateFolderMode = 0700;
 Status unusable(std::string why) { return {ErrorCode::damaged, std::move(why)}; }
 
 std::string record_file_name(PartitionPlace place, std::size_t file) {
-    return std::to_string(place.copy + 1) + "-" + std::to_string(place.partition.value) + "-" + std::to_string(file) +
-           ".batches";
+    return formatted("{}-{}-{}.batches", place.copy + 1, place.partition.value, file);
 }
 
 struct RegularFile {
@@ -44,29 +46,22 @@ Result<RegularFile> open_regular(int folder, const std::string& name, int flags,
 Result<OpenFile> with_at_least(Result<RegularFile> opened, std::uint64_t bytes, const std::string& path) {
     if (!opened.ok()) return opened.status();
     if (opened->bytes >= bytes) return std::move(opened->file);
-    return unusable(path + " is truncated: it has " + std::to_string(opened->bytes) + " of " + std::to_string(bytes) +
-                    " bytes");
+    return unusable(formatted("{} is truncated: it has {} of {} bytes", path, opened->bytes, bytes));
 }
 
 }  // namespace
-
-Directory::~Directory() {
-    for (const int fd : {records_fd_, fd_}) {
-        if (fd >= 0) ::close(fd);
-    }
-}
 
 Result<Manifest> Directory::open(const std::string& path, Access access) {
     path_ = path;
     while (path_.size() > 1 && path_.ends_with('/')) path_.pop_back();
     if (Status status = access == Access::write ? create() : Status{}; !status.ok()) return status;
-    fd_ = ::open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd_ < 0) return file_error("open the directory", path_);
+    fd_.reset(::open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (!fd_.is_open()) return file_error("open the directory", path_);
     // Some network file systems have no locks; the backup works there without one.
-    if (::flock(fd_, (access == Access::write ? LOCK_EX : LOCK_SH) | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+    if (::flock(fd_.get(), (access == Access::write ? LOCK_EX : LOCK_SH) | LOCK_NB) != 0 && errno == EWOULDBLOCK)
         return Status{ErrorCode::busy, "another backup or restore is using " + path_};
     struct stat facts = {};
-    if (::fstatat(fd_, kManifestFile, &facts, AT_SYMLINK_NOFOLLOW) != 0 && errno == ENOENT)
+    if (::fstatat(fd_.get(), kManifestFile, &facts, AT_SYMLINK_NOFOLLOW) != 0 && errno == ENOENT)
         return without_manifest(access);
     auto manifest = read_manifest();
     if (Status status = manifest.ok() ? open_records(access) : Status{}; !status.ok()) return status;
@@ -80,11 +75,9 @@ Status Directory::create() {
         made /= part;
         if (::access(made.c_str(), F_OK) == 0) continue;
         if (::mkdir(made.c_str(), kPrivateFolderMode) != 0) return file_error("create", made);
-        const int parent = ::open((made / "..").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-        if (parent < 0) continue;  // the user may write there, but not read
-        Status status = ::fsync(parent) == 0 ? Status{} : file_error("sync the parent of", made);
-        ::close(parent);
-        if (!status.ok()) return status;
+        const UniqueFd parent(::open((made / "..").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+        if (!parent.is_open()) continue;  // the user may write there, but not read
+        if (::fsync(parent.get()) != 0) return file_error("sync the parent of", made);
     }
     return {};
 }
@@ -103,7 +96,7 @@ Result<Manifest> Directory::without_manifest(Access access) const {
 
 Result<Manifest> Directory::read_manifest() const {
     const std::string path = path_ + "/" + kManifestFile;
-    const auto opened = open_regular(fd_, kManifestFile, O_RDONLY, path);
+    const auto opened = open_regular(fd_.get(), kManifestFile, O_RDONLY, path);
     if (!opened.ok()) return opened.status();
     if (opened->bytes > kMaxManifestBytes) return unusable(path + " is too large to be that of a Sedge backup");
     Buffer bytes(static_cast<std::size_t>(opened->bytes));
@@ -117,10 +110,10 @@ Result<Manifest> Directory::read_manifest() const {
 // A backup without records may lack the folder, since some tools do not copy empty ones.
 Status Directory::open_records(Access access) {
     const std::string path = path_ + "/" + kRecordsFolder;
-    if (access == Access::write && ::mkdirat(fd_, kRecordsFolder, kPrivateFolderMode) != 0 && errno != EEXIST)
+    if (access == Access::write && ::mkdirat(fd_.get(), kRecordsFolder, kPrivateFolderMode) != 0 && errno != EEXIST)
         return file_error("create", path);
-    records_fd_ = ::openat(fd_, kRecordsFolder, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-    if (records_fd_ >= 0 || errno == ENOENT) return {};
+    records_fd_.reset(::openat(fd_.get(), kRecordsFolder, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+    if (records_fd_.is_open() || errno == ENOENT) return {};
     return errno == ENOTDIR || errno == ELOOP ? unusable(path + " is a symbolic link or a file, not a directory")
                                               : file_error("open", path);
 }
@@ -129,33 +122,34 @@ Status Directory::save(const Manifest& manifest) {
     const std::string path = path_ + "/" + kNextManifestFile;
     const Buffer bytes = encode_manifest(manifest);
     if (bytes.size() > kMaxManifestBytes) return unusable("the manifest is full; begin a backup in a new directory");
-    if (records_fd_ >= 0 && ::fsync(records_fd_) != 0) return file_error("sync", path_ + "/" + kRecordsFolder);
-    ::unlinkat(fd_, kNextManifestFile, 0);
-    const auto opened = open_regular(fd_, kNextManifestFile, O_WRONLY | O_CREAT | O_EXCL, path);
+    if (records_fd_.is_open() && ::fsync(records_fd_.get()) != 0)
+        return file_error("sync", path_ + "/" + kRecordsFolder);
+    ::unlinkat(fd_.get(), kNextManifestFile, 0);
+    const auto opened = open_regular(fd_.get(), kNextManifestFile, O_WRONLY | O_CREAT | O_EXCL, path);
     if (!opened.ok()) return opened.status();
     std::FILE* file = opened->file.get();
     if (std::fwrite(bytes.data(), bytes.size(), 1, file) != 1 || std::fflush(file) != 0 || ::fsync(::fileno(file)) != 0)
         return file_error("write", path);
-    if (::renameat(fd_, kNextManifestFile, fd_, kManifestFile) != 0) return file_error("rename", path);
-    if (::fsync(fd_) != 0) return file_error("sync", path_);
-    if (records_fd_ >= 0) return {};
+    if (::renameat(fd_.get(), kNextManifestFile, fd_.get(), kManifestFile) != 0) return file_error("rename", path);
+    if (::fsync(fd_.get()) != 0) return file_error("sync", path_);
+    if (records_fd_.is_open()) return {};
     // The folder comes after the first manifest, so that a directory without a manifest is always empty.
     if (Status status = open_records(Access::write); !status.ok()) return status;
-    return ::fsync(fd_) == 0 ? Status{} : file_error("sync", path_);
+    return ::fsync(fd_.get()) == 0 ? Status{} : file_error("sync", path_);
 }
 
 Result<OpenFile> Directory::open_to_read(PartitionPlace place, std::size_t file, std::uint64_t bytes) const {
     const std::string path = path_of(place, file);
-    if (records_fd_ < 0) return unusable(path + " is missing");
-    return with_at_least(open_regular(records_fd_, record_file_name(place, file), O_RDONLY, path), bytes, path);
+    if (!records_fd_.is_open()) return unusable(path + " is missing");
+    return with_at_least(open_regular(records_fd_.get(), record_file_name(place, file), O_RDONLY, path), bytes, path);
 }
 
 Result<OpenFile> Directory::open_to_append(PartitionPlace place, std::size_t file, std::uint64_t bytes) const {
     const std::string name = record_file_name(place, file), path = path_of(place, file);
     // A file that the manifest does not list is left from an interrupted run.
-    if (bytes == 0) ::unlinkat(records_fd_, name.c_str(), 0);
+    if (bytes == 0) ::unlinkat(records_fd_.get(), name.c_str(), 0);
     const int flags = O_WRONLY | O_APPEND | (bytes == 0 ? O_CREAT | O_EXCL : 0);
-    auto opened = with_at_least(open_regular(records_fd_, name, flags, path), bytes, path);
+    auto opened = with_at_least(open_regular(records_fd_.get(), name, flags, path), bytes, path);
     if (opened.ok() && ::ftruncate(::fileno(opened->get()), static_cast<off_t>(bytes)) != 0)
         return file_error("truncate", path);
     return opened;

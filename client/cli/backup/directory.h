@@ -10,7 +10,8 @@
 #include <string>
 
 #include "client/cli/backup/manifest.h"
-#include "client/cli/descriptor.h"
+#include "client/cli/files.h"
+#include "schema/util/unique_fd.h"
 
 namespace sedge::cli::backup {
 
@@ -25,7 +26,6 @@ class Directory {
     enum class Access : std::uint8_t { read, write };
 
     Directory() = default;
-    ~Directory();
     Directory(const Directory&) = delete;
     Directory& operator=(const Directory&) = delete;
 
@@ -49,8 +49,8 @@ class Directory {
     Status open_records(Access access);
 
     std::string path_;
-    int fd_ = -1;
-    int records_fd_ = -1;
+    UniqueFd fd_;
+    UniqueFd records_fd_;
 };
 
 }  // namespace sedge::cli::backup

@@ -68,7 +68,6 @@ void back_up_links(MeshCalls& mesh, Manifest& manifest, Report& report) {
     }();
     if (!links.ok() && links.status().code == ErrorCode::not_authorized)
         return report.advise("the links are not backed up, because this user may not see them");
-    if (!links.ok() && is_not_offered(links.status())) return;  // the mesh is too old to have links
     if (!links.ok()) return report.problem("the links are not backed up", links.status());
     manifest.link_sessions.clear();
     for (const auto& [link, secrets, lacks_secret] : *links) {

@@ -11,6 +11,7 @@
 #include "schema/codec/user_messages.h"
 #include "schema/codec/zmq_messages.h"
 #include "schema/topics/mqtt_topics.h"
+#include "schema/util/format.h"
 #include "schema/util/little_endian.h"
 #include "schema/util/quantity.h"
 #include "schema/util/utf8.h"
@@ -24,38 +25,6 @@ constexpr std::array<std::string_view, 3> kCopyStateNames{"current", "deleted", 
 constexpr std::uint64_t kMaxRecordFileBytes = UINT32_MAX;
 constexpr std::size_t kMaxCopyConfigKeys = 64;
 constexpr std::size_t kMaxManifestElements = kMaxManifestBytes / 3;  // none of a sound manifest is shorter
-
-bool has_format_2_fields(const PartitionCopy& partition) {
-    const auto has_free_name = [](const auto& group) { return !check_group_name(group.first).ok(); };
-    return partition.has_version_2_batches || partition.tombstone_horizon != Offset{} ||
-           !partition.group_metadata.empty() || std::ranges::any_of(partition.groups, has_free_name);
-}
-
-bool needs_format_3(const UserInfo& user) {
-    const auto has_key = [](const Permission& permission) { return !permission.key.empty(); };
-    return user.name == kEveryUser || std::ranges::any_of(user.permissions, has_key) ||
-           std::ranges::count(user.password, ScramMechanism::mosquitto, &ScramVerifier::mechanism) != 0;
-}
-
-// Release 0.2 would restore the sessions with their users' former ids, and the mesh would end them.
-bool has_sessions_of_users(const Manifest& manifest) {
-    return manifest.latest_user_ids && !manifest.latest_user_ids->empty() &&
-           std::ranges::count(manifest.copies, kMqttSessionsTopic, &TopicCopy::name) != 0;
-}
-
-std::uint64_t format_of(const Manifest& manifest) {
-    if (manifest.links && !manifest.links->empty()) return 4;
-    if (std::ranges::any_of(manifest.users, needs_format_3) || has_sessions_of_users(manifest)) return 3;
-    const auto has_new_fields = [](const TopicCopy& copy) {
-        return std::ranges::any_of(copy.partitions, has_format_2_fields);
-    };
-    const auto has_new_permission = [](const UserInfo& user) {
-        return std::ranges::count(user.permissions, ResourceKind::transaction, &Permission::resource) != 0;
-    };
-    const bool is_new =
-        std::ranges::any_of(manifest.copies, has_new_fields) || std::ranges::any_of(manifest.users, has_new_permission);
-    return is_new ? 2 : 1;
-}
 
 bool has_ordered_ranges(const PartitionCopy& partition) {
     Offset files_end = partition.start;
@@ -188,20 +157,19 @@ template <>
 constexpr auto kColumns<backup::Gap> = Table{&backup::Gap::from, &backup::Gap::to};
 
 template <>
-constexpr auto kFields<backup::PartitionCopy> =
-    Table{ComputedField<backup::PartitionCopy>{"batch_version", backup::write_batch_version, backup::read_batch_version,
-                                               backup::has_format_2_fields},
-          always("holes", &backup::PartitionCopy::holes).only_if(backup::has_format_2_fields),
-          always("tombstone_horizon", &backup::PartitionCopy::tombstone_horizon).only_if(backup::has_format_2_fields),
-          always("group_metadata", &backup::PartitionCopy::group_metadata).only_if(backup::has_format_2_fields),
-          always("start", &backup::PartitionCopy::start),
-          required("end", &backup::PartitionCopy::end),
-          always("last_epoch", &backup::PartitionCopy::last_epoch),
-          always("past_epochs", &backup::PartitionCopy::past_epochs).only_if(backup::has_past_epochs),
-          always("last_crc", &backup::PartitionCopy::last_crc),
-          always("files", &backup::PartitionCopy::files),
-          always("gaps", &backup::PartitionCopy::gaps),
-          always("groups", &backup::PartitionCopy::groups)};
+constexpr auto kFields<backup::PartitionCopy> = Table{
+    ComputedField<backup::PartitionCopy>{"batch_version", backup::write_batch_version, backup::read_batch_version},
+    always("holes", &backup::PartitionCopy::holes),
+    always("tombstone_horizon", &backup::PartitionCopy::tombstone_horizon),
+    always("group_metadata", &backup::PartitionCopy::group_metadata),
+    always("start", &backup::PartitionCopy::start),
+    required("end", &backup::PartitionCopy::end),
+    always("last_epoch", &backup::PartitionCopy::last_epoch),
+    always("past_epochs", &backup::PartitionCopy::past_epochs).only_if(backup::has_past_epochs),
+    always("last_crc", &backup::PartitionCopy::last_crc),
+    always("files", &backup::PartitionCopy::files),
+    always("gaps", &backup::PartitionCopy::gaps),
+    always("groups", &backup::PartitionCopy::groups)};
 
 template <>
 constexpr auto kFields<backup::TopicCopy> =
@@ -275,7 +243,7 @@ std::uint64_t TopicCopy::bytes() const {
 std::string_view to_string(CopyState state) { return kCopyStateNames.at(static_cast<std::size_t>(state)); }
 
 Buffer encode_manifest(const Manifest& manifest) {
-    const std::string first_line = std::string(kManifestMagic) + std::to_string(format_of(manifest)) + "\n";
+    const std::string first_line = formatted("{}{}\n", kManifestMagic, kFormatVersion);
     Buffer out(as_bytes(first_line).begin(), as_bytes(first_line).end());
     MsgpackWriter writer(out);
     codec::write_value(writer, manifest);
@@ -293,8 +261,8 @@ Result<Manifest> decode_manifest(ByteView bytes) {
     if (line_end == std::string_view::npos || text.size() <= line_end + kCrcBytes) return bad_manifest("is truncated");
     const auto version = parse_whole_number(text.substr(kManifestMagic.size(), line_end - kManifestMagic.size()));
     if (version > kFormatVersion) {
-        return bad_manifest("has format " + std::to_string(*version) + ", and this sedge knows formats up to " +
-                            std::to_string(kFormatVersion) + "; use a newer sedge");
+        return bad_manifest(formatted("has format {}, and this sedge knows formats up to {}; use a newer sedge",
+                                      *version, kFormatVersion));
     }
     const ByteView covered = bytes.first(bytes.size() - kCrcBytes);
     if (crc32c(covered) != load_le<std::uint32_t>(bytes, covered.size()))

@@ -5,6 +5,7 @@
 
 #include "client/cli/backup/batches.h"
 #include "client/cli/clocks.h"
+#include "schema/util/format.h"
 
 namespace sedge::cli::backup {
 namespace {
@@ -31,13 +32,10 @@ Result<ClusterInfoResponse> first_contact(const Context& context) {
     return Admin(context.connect_options(), context.timeout_ms).cluster_info();
 }
 
-std::string PartitionAddress::text() const {
-    return "topic '" + topic + "', partition " + std::to_string(partition.value);
-}
+std::string PartitionAddress::text() const { return formatted("topic '{}', partition {}", topic, partition.value); }
 
 bool is_not_offered(const Status& status) {
-    return status.code == ErrorCode::not_authorized || status.code == ErrorCode::unknown_api ||
-           status.code == ErrorCode::unsupported_version;
+    return status.code == ErrorCode::not_authorized || status.code == ErrorCode::unknown_api;
 }
 
 std::optional<Offset> next_offset_of(const Reply& reply) {
@@ -92,21 +90,16 @@ Reply MeshCalls::call(const PartitionAddress& to, const RequestBody& request, co
 }
 
 Result<Offset> MeshCalls::offset_of(const PartitionAddress& to, ListOffsetsRequest::At at) {
-    Reply reply = call(to, ListOffsetsRequest{to.topic, to.partition, at, 0, false, Isolation::committed});
-    if (reply.status.code == ErrorCode::unsupported_version)
-        reply = call(to, ListOffsetsRequest{to.topic, to.partition, at, 0});
+    const Reply reply = call(to, ListOffsetsRequest{to.topic, to.partition, at, 0, false, Isolation::committed});
     if (!reply.status.ok()) return reply.status;
     return std::get<ListOffsetsResponse>(reply.body).offset;
 }
 
-// While a mesh has a node of release 0.1, it has neither transactions nor compaction, and version 1 loses nothing.
 Reply MeshCalls::fetch(const PartitionAddress& to, Offset offset, std::uint32_t max_bytes, std::uint32_t max_wait_ms) {
-    const FetchRequest in_version_1{to.topic, to.partition, offset, max_bytes, max_wait_ms};
-    FetchRequest request = in_version_1;
+    FetchRequest request{to.topic, to.partition, offset, max_bytes, max_wait_ms};
     request.isolation = Isolation::committed;
     request.as_stored = true;
-    Reply reply = call(to, request);
-    return reply.status.code == ErrorCode::unsupported_version ? call(to, in_version_1) : std::move(reply);
+    return call(to, request);
 }
 
 // A leader that is cut off still responds to list_offsets, but rejects an offset only while it holds its lease.
@@ -125,7 +118,6 @@ Result<ListUsersResponse> MeshCalls::list_users() {
     for (bool has_more = true; has_more;) {
         const std::string after = all.users.empty() ? std::string() : all.users.back().name;
         Reply reply = call({}, ListUsersRequest{.after = after, .with_passwords = true, .with_ids = true});
-        if (reply.status.code == ErrorCode::unknown_api) break;
         if (!reply.status.ok()) return reply.status;
         auto& page = std::get<ListUsersResponse>(reply.body);
         has_more = page.more && !page.users.empty() && page.users.back().name > after;
@@ -160,7 +152,6 @@ Result<std::vector<Revocation>> MeshCalls::revocations() {
     for (bool has_more = true; has_more;) {
         const std::string after = all.empty() ? std::string() : all.back().user;
         Reply reply = call({}, ListRevocationsRequest{after});
-        if (reply.status.code == ErrorCode::unknown_api || reply.status.code == ErrorCode::unsupported_version) break;
         if (!reply.status.ok()) return reply.status;
         auto& page = std::get<RevocationsResponse>(reply.body);
         has_more = page.more && !page.revocations.empty() && page.revocations.back().user > after;
@@ -171,16 +162,12 @@ Result<std::vector<Revocation>> MeshCalls::revocations() {
 
 Result<InvitationsResponse> MeshCalls::invitations() {
     Reply reply = call({}, ListInvitationsRequest{});
-    if (reply.status.code == ErrorCode::unknown_api || reply.status.code == ErrorCode::unsupported_version)
-        return InvitationsResponse{};
     if (!reply.status.ok()) return reply.status;
     return std::move(std::get<InvitationsResponse>(reply.body));
 }
 
 Result<std::vector<MqttRule>> MeshCalls::mqtt_rules() {
     Reply reply = call({}, ListMqttRulesRequest{});
-    if (reply.status.code == ErrorCode::unknown_api || reply.status.code == ErrorCode::unsupported_version)
-        return std::vector<MqttRule>();
     if (!reply.status.ok()) return reply.status;
     return std::move(std::get<MqttRulesResponse>(reply.body).rules);
 }

@@ -43,7 +43,7 @@ class MeshCalls final : private Connection::Worker {
     // The one batch that holds the offset. An empty response means that the offset is not committed yet, which a new
     // leader may believe for a moment, so the request is then repeated.
     Reply fetch_batch(const PartitionAddress& to, Offset offset);
-    // All users, with their password verifiers. A node that is too old to have users has none.
+    // All users, with their password verifiers.
     Result<std::vector<UserInfo>> users_with_passwords();
     // The same with their ids.
     Result<ListUsersResponse> list_users();
@@ -53,7 +53,7 @@ class MeshCalls final : private Connection::Worker {
     Result<InvitationsResponse> invitations();
     // Likewise the mesh's MQTT rules.
     Result<std::vector<MqttRule>> mqtt_rules();
-    // Absent if the node is too old to tell them, or the user is not the admin.
+    // Absent if the user is not the admin.
     Result<std::optional<UserIds>> user_ids();
     // Reads the committed records from `position` to the partition's end, and moves `position` there.
     Status read_to_end(const PartitionAddress& to, Offset& position,
@@ -77,7 +77,7 @@ class MeshCalls final : private Connection::Worker {
     Connection connection_;  // last, because its thread uses the members above
 };
 
-// Absent if the node is too old to tell them.
+// Absent if the list has none.
 std::optional<UserIds> ids_in(const ListUsersResponse& list);
 
 // The user may not send the request, or the node is too old to know it.

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "client/cli/output/progress_bar.h"
+#include "schema/util/format.h"
 
 namespace sedge::cli::backup {
 
@@ -21,7 +22,7 @@ void ParallelWork::run(std::size_t count, const std::function<void(std::size_t)>
     for (auto& thread : threads) {
         while (thread.wait_for(kRedrawInterval) != std::future_status::ready) {
             const std::uint64_t done = done_bytes_;
-            const std::string detail = std::to_string(finished) + " of " + std::to_string(count) + " " + unit_;
+            const std::string detail = formatted("{} of {} {}", finished.load(), count, unit_);
             bar.update({done, total_bytes_ == 0 ? 0 : std::max(total_bytes_, done), detail});
             if (meanwhile) meanwhile();
         }

@@ -4,6 +4,7 @@
 
 #include "client/cli/clocks.h"
 #include "schema/batch/batch_assembly.h"
+#include "schema/util/format.h"
 
 namespace sedge::cli::backup {
 namespace {
@@ -152,7 +153,7 @@ PartitionBackup::Stop PartitionBackup::compare_last_offset(const FetchedBatch& b
 PartitionBackup::Stop PartitionBackup::fail(const Status& status) {
     if (status.code == ErrorCode::unknown_topic) return Outcome::deleted;
     if (status.code == ErrorCode::unknown_partition) return Outcome::recreated;
-    with_.report.problem(address_.text() + " is copied only up to offset " + std::to_string(copy_.end.value), status);
+    with_.report.problem(formatted("{} is copied only up to offset {}", address_.text(), copy_.end.value), status);
     if (status.code == ErrorCode::unreachable) with_.work.cancel();
     return Outcome::failed;
 }

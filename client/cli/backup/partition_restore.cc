@@ -5,6 +5,7 @@
 
 #include "client/cli/backup/batches.h"
 #include "client/cli/clocks.h"
+#include "schema/util/format.h"
 
 namespace sedge::cli::backup {
 namespace {
@@ -12,8 +13,9 @@ namespace {
 constexpr std::chrono::milliseconds kPauseForCommit{50};
 
 Status foreign_record(Offset offset) {
-    return {ErrorCode::topic_exists, "offset " + std::to_string(offset.value) +
-                                         " in the mesh differs from the backup, so another client has written there"};
+    return {
+        ErrorCode::topic_exists,
+        formatted("offset {} in the mesh differs from the backup, so another client has written there", offset.value)};
 }
 
 }  // namespace
@@ -44,7 +46,7 @@ Status PartitionRestore::check_record_before(Offset end) {
     const bool is_in_batch = offset >= copy_.start && copy_.gap_at(offset) == nullptr;
     const bool is_deleted = reply.status.code == ErrorCode::offset_out_of_range && next_offset_of(reply) >= end;
     if (is_deleted && (end <= copy_.start || end == copy_.end)) return {};
-    if (is_deleted) return {ErrorCode::topic_exists, "its offsets below " + std::to_string(end.value) + " are used up"};
+    if (is_deleted) return {ErrorCode::topic_exists, formatted("its offsets below {} are used up", end.value)};
     if (reply.status.code == ErrorCode::damaged && next_offset_of(reply) && !is_in_batch) return {};
     if (!reply.status.ok()) return reply.status;
     if (!is_in_batch) return foreign_record(offset);

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "schema/batch/crc32c.h"
+#include "schema/util/format.h"
 
 namespace sedge::cli::backup {
 
@@ -71,12 +72,12 @@ Result<Buffer> RecordReader::next() {
     }
     const Gap* last = partition_.gap_at(read_.end);
     if ((last == nullptr ? read_.end : last->to) == partition_.end) return Buffer();
-    return damaged_file("the records from offset " + std::to_string(read_.end.value) + " on are missing");
+    return damaged_file(formatted("the records from offset {} on are missing", read_.end.value));
 }
 
 Result<Buffer> RecordReader::read_batch() {
     const auto damaged_batch = [this, at = read_.bytes](const std::string& why) {
-        return damaged_file("at byte " + std::to_string(at) + ", " + why);
+        return damaged_file(formatted("at byte {}, {}", at, why));
     };
     const std::uint64_t left = partition_.files[index_].bytes - read_.bytes;
     Buffer batch(static_cast<std::size_t>(std::min<std::uint64_t>(kBatchHeaderBytes, left)));
@@ -128,7 +129,7 @@ Status verify_partition(const Directory& directory, PartitionPlace place, const 
                                                                      : latest_ms <= header->max_timestamp_ms;
         if (!parsed.ok() || !has_right_time) {
             return {ErrorCode::damaged,
-                    "the batch at offset " + std::to_string(header->base_offset.value) + " has malformed records"};
+                    formatted("the batch at offset {} has malformed records", header->base_offset.value)};
         }
         on_batch(batch->size());
     }

@@ -7,6 +7,7 @@
 #include "client/cli/output/complaint.h"
 #include "client/cli/output/output.h"
 #include "schema/text/iso_time.h"
+#include "schema/util/format.h"
 #include "schema/util/printable.h"
 
 namespace sedge::cli::backup {
@@ -17,7 +18,7 @@ constexpr std::size_t kMaxComplaints = 20;  // of each kind; --json has them all
 void complain_of_each(const std::vector<std::string>& lines, const std::string& prefix) {
     for (std::size_t i = 0; i < std::min(lines.size(), kMaxComplaints); ++i) complain(prefix + lines[i]);
     if (lines.size() > kMaxComplaints)
-        complain(prefix + "and " + std::to_string(lines.size() - kMaxComplaints) + " more; --json lists them all");
+        complain(formatted("{}and {} more; --json lists them all", prefix, lines.size() - kMaxComplaints));
 }
 
 struct SummaryTotals {
@@ -135,11 +136,9 @@ int refuse(std::string_view what, const Status& status) {
 }
 
 std::string counted(std::uint64_t count, std::string_view noun) {
-    return std::to_string(count) + " " + std::string(noun) + (count == 1 ? "" : "s");
+    return formatted("{} {}{}", count, noun, count == 1 ? "" : "s");
 }
 
-std::string offsets_text(Gap gap) {
-    return "offsets " + std::to_string(gap.from.value) + " to " + std::to_string(gap.to.value - 1);
-}
+std::string offsets_text(Gap gap) { return formatted("offsets {} to {}", gap.from.value, gap.to.value - 1); }
 
 }  // namespace sedge::cli::backup

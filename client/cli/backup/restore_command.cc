@@ -13,6 +13,7 @@
 #include "client/consume/commit_size.h"
 #include "schema/topics/automatic_settings.h"
 #include "schema/topics/topic_ancestors.h"
+#include "schema/util/join.h"
 #include "schema/util/printable.h"
 #include "schema/util/quantity.h"
 

@@ -12,6 +12,8 @@
 #include "schema/topics/automatic_settings.h"
 #include "schema/topics/topic_ancestors.h"
 #include "schema/topics/topic_settings.h"
+#include "schema/util/format.h"
+#include "schema/util/join.h"
 #include "schema/util/quantity.h"
 
 namespace sedge::cli::backup {
@@ -77,8 +79,7 @@ Result<std::vector<std::size_t>> select_copies(const Manifest& manifest, const A
     std::map<std::string, std::size_t> selected;
     for (const std::size_t number : arguments.copies) {
         if (number == 0 || number > manifest.copies.size())
-            return conflict("the backup has no copy " + std::to_string(number) +
-                            "; `sedge backup --verify` lists them");
+            return conflict(formatted("the backup has no copy {}; `sedge backup --verify` lists them", number));
         const TopicCopy& copy = manifest.copies[number - 1];
         if (selected.emplace(copy.name, number - 1).first->second != number - 1)
             return conflict("--copy names two copies of " + topic_text(copy));
@@ -124,11 +125,6 @@ Status rename_copies(Manifest& manifest, std::vector<std::size_t>& copies, std::
 }
 
 Result<RestorePlan> RestorePlanner::plan(const std::vector<std::size_t>& copies, const ClusterInfoResponse& cluster) {
-    for (const NodeInfo& node : cluster.nodes) {
-        // Release 0.1 would ignore the offset that a produce request names.
-        if (node.state != "left" && node.version.starts_with("sedge 0.1."))
-            return conflict("node '" + node.name + "' is too old for a restore; upgrade all nodes first");
-    }
     const auto nodes = static_cast<std::uint32_t>(std::ranges::count_if(cluster.nodes, takes_replicas));
     std::vector<std::size_t> plain;
     std::vector<TopicPlan> mqtt_state;
@@ -141,11 +137,8 @@ Result<RestorePlan> RestorePlanner::plan(const std::vector<std::size_t>& copies,
     }
     auto topics = plan_topics(plain, nodes);
     if (!topics.ok()) return topics.status();
-    const bool has_old_node = std::ranges::any_of(cluster.nodes, [](const NodeInfo& node) {
-        return node.state != "left" && (node.version.empty() || node.version.starts_with("sedge 0.2."));
-    });
     for (TopicPlan& topic : topics.value()) {
-        if (!has_old_node && !arguments_.as) name_ancestors(topic);
+        if (!arguments_.as) name_ancestors(topic);
     }
     if (Status status = arguments_.skips_groups ? Status{} : check_groups(*topics); !status.ok()) return status;
     RestorePlan planned{std::move(topics).value(), std::move(mqtt_state), {}};
@@ -207,8 +200,8 @@ Status RestorePlanner::find_stage(TopicPlan& topic, const TopicInfo& existing, b
     // A connected MQTT subscriber has its topic created again, with the default number of partitions.
     const bool may_grow = topic.stage == Stage::empty && existing.partitions.size() < copy.partitions.size();
     if (existing.partitions.size() != copy.partitions.size() && !may_grow) {
-        return conflict(topic_text(copy) + " exists with " + counted(existing.partitions.size(), "partition") +
-                        ", but has " + std::to_string(copy.partitions.size()) + " in the backup" + advice);
+        return conflict(formatted("{} exists with {}, but has {} in the backup{}", topic_text(copy),
+                                  counted(existing.partitions.size(), "partition"), copy.partitions.size(), advice));
     }
     topic.id = existing.id;
     topic.must_grow = may_grow;
@@ -224,8 +217,8 @@ Status RestorePlanner::find_stage(TopicPlan& topic, const TopicInfo& existing, b
             if (!end.ok()) return end.status();
             if (*start < *end) return occupied;
             if (*end <= partition.copy().start) continue;
-            return {ErrorCode::topic_exists, partition.address().text() + " has used the offsets below " +
-                                                 std::to_string(end->value) + " already" + advice};
+            return {ErrorCode::topic_exists, formatted("{} has used the offsets below {} already{}",
+                                                       partition.address().text(), end->value, advice)};
         }
         const auto position = partition.locate();
         if (!position.ok() && position.status().code != ErrorCode::topic_exists) return position.status();
@@ -252,8 +245,8 @@ Status RestorePlanner::choose_replicas(TopicPlan& topic, std::uint32_t nodes) {
                         counted(nodes, "node") + " to hold them");
     }
     if (!arguments_.replicas && topic.replicas < copy.replicas) {
-        report_.note(topic_text(copy) + " gets " + counted(topic.replicas, "replica") + " instead of " +
-                     std::to_string(copy.replicas) + ", because the mesh has no more nodes for it");
+        report_.note(formatted("{} gets {} instead of {}, because the mesh has no more nodes for it", topic_text(copy),
+                               counted(topic.replicas, "replica"), copy.replicas));
     }
     return {};
 }

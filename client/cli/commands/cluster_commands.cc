@@ -8,12 +8,13 @@
 #include "client/cli/output/problem_groups.h"
 #include "client/cli/scaling/move_output.h"
 #include "client/cli/output/table.h"
+#include "schema/util/join.h"
 #include "schema/util/printable.h"
 
 namespace sedge::cli {
 namespace {
 
-// The nodes are what the user asked for, so a node that is too old or too busy to list moves must not hold them up.
+// The nodes are what the user asked for, so a node that is too busy to list moves must not hold them up.
 MovesResponse moves_if_known(Context context, const std::string& node) {
     constexpr std::uint32_t kMovesPatienceMs = 1'500;
     context.prefer_node(node);
@@ -83,7 +84,7 @@ int cluster_health(const Context& context) {
     if (context.json) return print(health_json(*health, kIndented)) ? code : static_cast<int>(kLeftUndone);
     std::string text = in_tone(health->healthy ? "healthy" : "not healthy", health->healthy ? Tone::good : Tone::bad, context.display) + "\n";
     if (!health->problems.empty()) {
-        Table table({"PROBLEM", "SUBJECT", "WHAT TO DO"});
+        Table table({health->healthy ? "NOTICE" : "PROBLEM", "SUBJECT", "WHAT TO DO"});
         for (const auto& problem : grouped_problems(health->problems, context.display != Display::pipe))
             table.row({problem.kind, problem.subject, problem.message});
         text += "\n" + table.text(context.display);

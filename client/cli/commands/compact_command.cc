@@ -10,6 +10,7 @@
 #include "client/cli/output/output.h"
 #include "client/cli/output/progress_bar.h"
 #include "client/cli/output/table.h"
+#include "schema/util/format.h"
 #include "schema/util/printable.h"
 
 namespace sedge::cli {
@@ -81,10 +82,9 @@ std::string compactions_as_text(const std::vector<PartitionCompaction>& all) {
     std::string text;
     for (const PartitionCompaction& each : all) {
         if (!each.last.done) continue;
-        text += "partition " + std::to_string(each.partition.value) + ": compacted up to offset " +
-                std::to_string(each.last.up_to.value) + ", from " + human_bytes(each.bytes_before) + " to " +
-                human_bytes(each.last.bytes) + (each.last.reason.empty() ? "" : "; " + printable(each.last.reason)) +
-                "\n";
+        text += formatted("partition {}: compacted up to offset {}, from {} to {}{}\n", each.partition.value,
+                          each.last.up_to.value, human_bytes(each.bytes_before), human_bytes(each.last.bytes),
+                          each.last.reason.empty() ? "" : "; " + printable(each.last.reason));
     }
     return text;
 }
@@ -94,7 +94,7 @@ int report_compactions(const Context& context, const std::string& topic, const s
         print(context.json ? compactions_as_json(topic, all) : compactions_as_text(all)) ? kDone : kLeftUndone;
     for (const PartitionCompaction& each : all) {
         if (each.last.done) continue;
-        complain("partition " + std::to_string(each.partition.value) + " is not compacted: " + each.last.reason);
+        complain(formatted("partition {} is not compacted: {}", each.partition.value, each.last.reason));
         exit_code = kLeftUndone;
     }
     return exit_code;

@@ -11,6 +11,7 @@
 #include "client/cli/output/complaint.h"
 #include "client/cli/parse.h"
 #include "schema/text/parse_time.h"
+#include "schema/util/format.h"
 #include "schema/util/quantity.h"
 
 namespace sedge::cli {
@@ -24,7 +25,7 @@ Status check_group_options(const ConsumeArguments& arguments, std::size_t topics
     if (!arguments.partitions.empty())
         return wrong_option("-g and -p exclude each other: the group shares out the partitions");
     if (topics > limits::kMaxGroupTopics)
-        return wrong_option("a member of a group reads at most " + std::to_string(limits::kMaxGroupTopics) + " topics");
+        return wrong_option(formatted("a member of a group reads at most {} topics", limits::kMaxGroupTopics));
     return {};
 }
 
@@ -94,7 +95,7 @@ Status leave_out_leaderless(const Context& context, Admin& admin, const std::str
             chosen.partitions.push_back(all[i]);
             continue;
         }
-        report_failure(context, "read partition " + std::to_string(all[i].value) + " of " + topic, ends[i].status());
+        report_failure(context, formatted("read partition {} of {}", all[i].value, topic), ends[i].status());
         chosen.has_left_out = true;
     }
     return {};
@@ -167,12 +168,12 @@ bool report_held_records(Admin& admin, const std::vector<Place>& places) {
         const auto held_from =
             topic.ok() && index < topic->partitions.size() ? topic->partitions[index].stable_end : std::nullopt;
         if (held_from && count++ == 0)
-            first = name + " partition " + std::to_string(index) + " from offset " + std::to_string(held_from->value);
+            first = formatted("{} partition {} from offset {}", name, index, held_from->value);
     }
     if (count == 0) return false;
     const std::string others = count == 1   ? ""
                                : count == 2 ? ", and of 1 more partition"
-                                            : ", and of " + std::to_string(count - 1) + " more partitions";
+                                            : formatted(", and of {} more partitions", count - 1);
     complain("an open transaction holds back the records of " + first + others + kHeldRecordsAdvice);
     return true;
 }

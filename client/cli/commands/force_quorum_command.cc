@@ -12,6 +12,8 @@
 #include "client/cli/commands.h"
 #include "client/cli/output/json_output.h"
 #include "client/cli/output/output.h"
+#include "schema/util/format.h"
+#include "schema/util/join.h"
 #include "schema/util/printable.h"
 
 namespace sedge::cli {
@@ -59,7 +61,7 @@ void add_remains(Admin& admin, const TopicInfo& topic, const ForceQuorumResponse
         if (surviving > 0 && surviving < each.replicas.size()) fewest = std::min(fewest, surviving);
     }
     const auto share = [&](std::size_t count) {
-        return std::to_string(count) + " of " + std::to_string(topic.partitions.size()) + " partitions";
+        return formatted("{} of {} partitions", count, topic.partitions.size());
     };
     if (lost > 0) {
         remains.push_back({"no_replica", topic.name,
@@ -72,9 +74,10 @@ void add_remains(Admin& admin, const TopicInfo& topic, const ForceQuorumResponse
                                topic.name + " --accept-loss"});
     }
     if (fewest != SIZE_MAX && min_insync_of(admin, topic.name) > fewest) {
-        remains.push_back({"min_insync", topic.name,
-                           "too few replicas are left for acks=all. Add nodes, or: sedge topic alter " + topic.name +
-                               " min_insync=" + std::to_string(fewest)});
+        remains.push_back(
+            {"min_insync", topic.name,
+             formatted("too few replicas are left for acks=all. Add nodes, or: sedge topic alter {} min_insync={}",
+                       topic.name, fewest)});
     }
 }
 
@@ -90,7 +93,7 @@ std::string forced_quorum_text(const ForceQuorumResponse& forced, const std::vec
         text += "topic " + printable(remains[i].subject) + ": " + printable(remains[i].message) + "\n";
     }
     if (remains.size() > kMaxListedRemains) {
-        text += "and " + std::to_string(remains.size() - kMaxListedRemains) + " more; see `sedge cluster health`\n";
+        text += formatted("and {} more; see `sedge cluster health`\n", remains.size() - kMaxListedRemains);
     }
     return text;
 }

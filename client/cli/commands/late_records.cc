@@ -3,6 +3,7 @@
 #include "client/cli/clocks.h"
 #include "client/cli/commands/stop_points.h"
 #include "schema/text/iso_time.h"
+#include "schema/util/format.h"
 
 namespace sedge::cli {
 namespace {
@@ -12,7 +13,7 @@ constexpr std::uint32_t kLatePollMs = 10;
 }  // namespace
 
 std::optional<std::string> find_late_record(const Context& context, const Offsets& starts, const RecordFilter& filter) {
-    const std::string unknown = "records behind that place may have an earlier time";
+    std::string unknown = "records behind that place may have an earlier time";
     std::vector<Place> places;
     for (const auto& [place, start] : starts) places.push_back(place);
     Admin admin(context.connect_options(), context.timeout_ms);
@@ -30,9 +31,8 @@ std::optional<std::string> find_late_record(const Context& context, const Offset
         const Records records = consumer.poll(kLatePollMs);
         if (!records.empty()) {
             const ConsumerRecord& late = records[0];
-            return std::string(late.topic) + " partition " + std::to_string(late.partition.value) +
-                   " has a record with the earlier time " + format_iso_time(late.timestamp_ms) + " at offset " +
-                   std::to_string(late.offset.value);
+            return formatted("{} partition {} has a record with the earlier time {} at offset {}", late.topic,
+                             late.partition.value, format_iso_time(late.timestamp_ms), late.offset.value);
         }
         if (!records.problems().empty() || monotonic_ms() >= until_ms) return unknown;
         std::erase_if(*ends, [&](const auto& each) {

@@ -8,6 +8,7 @@
 #include "client/cli/output/description.h"
 #include "client/cli/output/output.h"
 #include "schema/text/loss_json.h"
+#include "schema/util/format.h"
 
 namespace sedge::cli {
 namespace {
@@ -39,9 +40,9 @@ int loss_ack(const Context& context, const AcknowledgeLossesRequest& request) {
         return refuse_usage("give either the ids that `sedge loss list` shows, or --all");
     return with_response<LossesResponse>(
         context, "acknowledge losses", request, [&](auto& /*calls*/, const LossesResponse& left) -> int {
-            const std::string text = context.json ? losses_json(left, JsonStyle::indented)
-                                                  : "losses acknowledged: " + std::to_string(left.acknowledged) +
-                                                        "; left: " + std::to_string(left.losses.size()) + "\n";
+            const std::string text =
+                context.json ? losses_json(left, JsonStyle::indented)
+                             : formatted("losses acknowledged: {}; left: {}\n", left.acknowledged, left.losses.size());
             return print(text) ? kDone : kLeftUndone;
         });
 }

@@ -8,6 +8,7 @@
 #include "client/cli/output/complaint.h"
 #include "client/cli/output/output.h"
 #include "client/cli/parse.h"
+#include "schema/util/format.h"
 
 namespace sedge::cli {
 namespace {
@@ -47,6 +48,7 @@ Result<std::vector<PartitionPurge>> plan_purge(Admin& admin, const PurgeArgument
                             : admin.offsets_at(arguments.topic, partitions, before);
     if (!starts.ok()) return starts.status();
     std::vector<PartitionPurge> plan;
+    plan.reserve(partitions.size());
     for (std::size_t i = 0; i < partitions.size(); ++i) plan.push_back({partitions[i], (*old_starts)[i], (*starts)[i]});
     return plan;
 }
@@ -68,9 +70,8 @@ std::string purges_as_text(const std::vector<PartitionPurge>& purges) {
     std::string text;
     for (const PartitionPurge& each : purges) {
         const std::uint64_t records = purged_records(each);
-        text += "partition " + std::to_string(each.partition.value) + ": " + std::to_string(records) +
-                (records == 1 ? " record" : " records") + " purged; it starts at offset " +
-                std::to_string(each.start.value) + "\n";
+        text += formatted("partition {}: {}{} purged; it starts at offset {}\n", each.partition.value, records,
+                          records == 1 ? " record" : " records", each.start.value);
     }
     return text;
 }
@@ -107,8 +108,7 @@ int topic_purge(const Context& context, const PurgeArguments& arguments) {
     const bool has_kept =
         before->kind == StartAt::Kind::time && report_kept_records(context, arguments.topic, done, before->value);
     if (exit_code == kDone) return is_printed && !has_kept ? kDone : kLeftUndone;
-    complain("only " + std::to_string(done.size()) + " of " + std::to_string(plan->size()) +
-             " partitions were purged; run the command again");
+    complain(formatted("only {} of {} partitions were purged; run the command again", done.size(), plan->size()));
     return kLeftUndone;
 }
 

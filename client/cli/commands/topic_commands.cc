@@ -13,6 +13,7 @@
 #include "client/cli/output/table.h"
 #include "client/cli/commands/totals.h"
 #include "schema/topics/automatic_settings.h"
+#include "schema/util/join.h"
 #include "schema/util/printable.h"
 
 namespace sedge::cli {

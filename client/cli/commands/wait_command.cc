@@ -9,6 +9,7 @@
 #include "client/cli/output/complaint.h"
 #include "client/cli/output/output.h"
 #include "schema/text/json_views.h"
+#include "schema/util/format.h"
 
 namespace sedge::cli {
 namespace {
@@ -17,9 +18,7 @@ constexpr std::chrono::milliseconds kWaitPoll{250};
 constexpr std::uint32_t kWaitRequestMs = 10'000;
 
 // A mesh that has grown copies the groups' offsets to its new nodes. Health counts that as no problem.
-bool awaits_copies_of_groups(Admin& admin, const ClusterHealthResponse& health, const ClusterInfoResponse& cluster) {
-    const auto cannot_move = [](const NodeInfo& node) { return node.version.starts_with("0.1."); };
-    if (std::ranges::any_of(cluster.nodes, cannot_move)) return false;
+bool awaits_copies_of_groups(Admin& admin, const ClusterHealthResponse& health) {
     if (std::ranges::count(health.problems, "groups_on_one_node", &HealthProblem::kind) != 0) return true;
     const auto groups = admin.describe_topic(std::string(kGroupsTopic));
     const auto is_copying = [](const PartitionInfo& each) { return each.isr.size() < each.replicas.size(); };
@@ -43,7 +42,7 @@ Result<std::vector<HealthProblem>> obstacles(Admin& admin) {
     }
     if (voters < cluster->voters || !cluster->next_voters.empty())
         all.push_back({"voters_changing", "mesh", "see `sedge cluster voters`"});
-    if (all.empty() && awaits_copies_of_groups(admin, *health, *cluster))
+    if (all.empty() && awaits_copies_of_groups(admin, *health))
         all.push_back({"copying_groups", std::string(kGroupsTopic), "see `sedge partition moves`"});
     return all;
 }
@@ -52,7 +51,7 @@ std::string obstacles_text(const Result<std::vector<HealthProblem>>& found) {
     if (!found.ok()) return found.status().message;
     const HealthProblem& first = found->front();
     return first.kind + " of " + first.subject +
-           (found->size() > 1 ? " and " + std::to_string(found->size() - 1) + " more" : "");
+           (found->size() > 1 ? formatted(" and {} more", found->size() - 1) : "");
 }
 
 bool print_readiness(const Context& context, const std::vector<HealthProblem>& left) {

@@ -35,7 +35,7 @@ std::uint32_t completion_patience_ms(const Completion& completion) {
 }
 
 template <class Item>
-std::vector<std::string> names_of_items(const std::vector<Item>& items, std::string Item::*name) {
+std::vector<std::string> names_of_items(const std::vector<Item>& items, std::string Item::* name) {
     std::vector<std::string> names;
     names.reserve(items.size());
     for (const Item& item : items) names.push_back(item.*name);

@@ -1,5 +1,7 @@
 #include "client/cli/csv/column_reading.h"
 
+#include "schema/util/format.h"
+
 namespace sedge::cli::csv {
 namespace {
 
@@ -9,7 +11,7 @@ std::optional<DecimalMark> only_mark(SeenMarks marks) {
 }
 
 std::string note_on(const Witness& witness, const std::string& what) {
-    return "line " + std::to_string(witness.line) + ": " + quoted_cell(witness.cell) + " " + what;
+    return formatted("line {}: {} {}", witness.line, quoted_cell(witness.cell), what);
 }
 
 // For 1,234 the column's other numbers decide. Otherwise the file's do, and the custom of its separator, if they agree.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "client/cli/csv/column_survey.h"
+#include "schema/util/format.h"
 
 namespace sedge::cli::csv {
 namespace {
@@ -36,7 +37,7 @@ std::string footer_advice(std::string_view rest, std::uint64_t removed_lines) {
     std::uint64_t lines = 0;
     for (; !take_last_line(rest).empty(); ++lines)
         if (lines == kLongestFooterLines) return {};
-    return "; if a footer begins there, --footer-lines " + std::to_string(lines + removed_lines) + " leaves it out";
+    return formatted("; if a footer begins there, --footer-lines {} leaves it out", lines + removed_lines);
 }
 
 bool looks_like_total(const Row& row) {

@@ -5,9 +5,9 @@
 
 #include "client/cli/csv/csv_rows.h"
 #include "client/cli/csv/spelled_number.h"
+#include "schema/text/base64.h"
 #include "schema/text/iso_time.h"
 #include "schema/text/msgpack_tree.h"
-#include "schema/util/base64.h"
 #include "schema/util/quantity.h"
 #include "schema/util/utf8.h"
 

@@ -9,6 +9,7 @@
 #include "client/cli/csv/column_survey.h"
 #include "schema/text/ascii.h"
 #include "schema/text/line_splitter.h"
+#include "schema/util/format.h"
 #include "schema/util/utf8.h"
 
 namespace sedge::cli::csv {
@@ -31,37 +32,6 @@ Status check_is_no_archive(std::string_view bytes) {
 std::uint64_t line_at(std::string_view text, std::size_t at) {
     const char line_end = text.find('\n') == std::string_view::npos ? '\r' : '\n';
     return static_cast<std::uint64_t>(std::ranges::count(text.substr(0, at), line_end)) + 1;
-}
-
-// Line by line, because an editor may have added lines in the other encoding.
-std::string convert_code_page(std::string_view bytes, Notes& notes) {
-    std::string text;
-    const auto is_high = [](char each) { return static_cast<unsigned char>(each) >= 0x80; };
-    text.reserve(bytes.size() + 2 * static_cast<std::size_t>(std::ranges::count_if(bytes, is_high)));
-    bool has_noted = false;
-    for (std::size_t at = 0; at < bytes.size();) {
-        const std::size_t end = std::min(bytes.find_first_of("\r\n", at), bytes.size() - 1) + 1;
-        const std::string_view line = bytes.substr(at, end - at);
-        const bool is_valid = is_utf8(as_bytes(line));
-        text += is_valid ? std::string(line) : utf8_of_windows_1252(line);
-        if (!is_valid && !std::exchange(has_noted, true))
-            notes.push_back(
-                "line " + std::to_string(line_at(bytes, at)) +
-                " is not UTF-8; such lines are read as Windows-1252, so convert another code page with iconv");
-        at = end;
-    }
-    return text;
-}
-
-// In pieces, because the decoder copies its input.
-std::optional<std::string> convert_wide_text(std::string_view bytes, const WideEncoding& wide) {
-    constexpr std::size_t kPieceBytes = 64U << 10;
-    WideTextDecoder decoder(wide);
-    std::string text;
-    text.reserve(bytes.size() / wide.unit_bytes + bytes.size() / 8);
-    for (std::size_t at = wide.mark_bytes; at < bytes.size(); at += kPieceBytes)
-        if (!decoder.decode(bytes.substr(at, kPieceBytes), text)) return std::nullopt;
-    return decoder.is_inside_character() ? std::nullopt : std::optional(std::move(text));
 }
 
 // The first rows that are not blank.
@@ -164,21 +134,15 @@ bool is_one_column(const Sample& sample) {
 
 }  // namespace
 
-Result<std::string> text_of_file(std::string bytes, Notes& notes) {
+Result<std::string> text_of_file(std::string bytes) {
     if (Status status = check_is_no_archive(bytes); !status.ok()) return status;
-    if (const WideEncoding wide = detect_wide_encoding(bytes); wide.name != nullptr) {
-        auto text = convert_wide_text(bytes, wide);
-        if (!text)
-            return Status{ErrorCode::bad_request,
-                          "it begins as " + std::string(wide.name) + ", but is not valid in that encoding"};
-        bytes = std::move(*text);
-    }
+    if (const auto text = utf8_text(bytes); !text.ok()) return text.status();
     bytes.erase(bytes.find_last_not_of("\x1a\0"sv) + 1);  // Ctrl-Z, or a logger's unused space
     if (const std::size_t zero = bytes.find('\0'); zero != std::string::npos)
         return error_at(line_at(bytes, zero),
                         "it has zero bytes, as a power cut or a binary format leaves them; "
                         "`tr -d '\\0'` removes them from a text");
-    return is_utf8(as_bytes(bytes)) ? std::move(bytes) : convert_code_page(bytes, notes);
+    return bytes;
 }
 
 Result<Layout> find_layout(std::string_view text, std::optional<char> separator,
@@ -203,9 +167,9 @@ Result<Layout> find_layout(std::string_view text, std::optional<char> separator,
     if (best.separator == kNoSeparator && header.cells.front().find_first_of(" :") != std::string::npos)
         notes.push_back("its only column is " + quoted_cell(header.cells.front()) + "; for more, give --separator");
     if (&header != &best.rows.front())
-        notes.push_back("the header is line " + std::to_string(header.line) +
-                        ", and the lines above it are skipped; if " + quoted_cell(header.cells.front()) +
-                        " is no column, give --header-line");
+        notes.push_back(formatted(
+            "the header is line {}, and the lines above it are skipped; if {} is no column, give --header-line",
+            header.line, quoted_cell(header.cells.front())));
     return Layout{best.separator, header.line};
 }
 

@@ -1,4 +1,4 @@
-// Finds the encoding, the separator and the header row of a CSV file. Pure.
+// Finds the separator and the header row of a CSV file. Pure.
 #pragma once
 
 #include <optional>
@@ -7,8 +7,8 @@
 
 namespace sedge::cli::csv {
 
-// The file as UTF-8. It may be UTF-8, UTF-16, UTF-32 or Windows-1252; a workbook or an archive is an error.
-Result<std::string> text_of_file(std::string bytes, Notes& notes);
+// Anything but UTF-8 is an error, such as a workbook or an archive.
+Result<std::string> text_of_file(std::string bytes);
 
 inline constexpr char kNoSeparator = '\0';  // the file has one column
 

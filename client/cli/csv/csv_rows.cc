@@ -5,6 +5,7 @@
 
 #include "schema/text/ascii.h"
 #include "schema/text/line_splitter.h"
+#include "schema/util/format.h"
 
 namespace sedge::cli::csv {
 
@@ -23,7 +24,7 @@ Result<bool> RowReader::next(Row& row) {
     for (;; rest_.remove_prefix(1)) {
         Status status = read_cell(row.cells.emplace_back());
         if (status.ok() && row.cells.size() > kMaxColumns)
-            status = error_at(row.line, "a row has at most " + std::to_string(kMaxColumns) + " cells");
+            status = error_at(row.line, formatted("a row has at most {} cells", kMaxColumns));
         if (!status.ok()) {
             skip_line();
             return status;
@@ -118,7 +119,7 @@ bool is_among(std::string_view word, std::initializer_list<std::string_view> wor
 }
 
 Status error_at(std::uint64_t line, const std::string& cause) {
-    return {ErrorCode::bad_request, "line " + std::to_string(line) + ": " + cause};
+    return {ErrorCode::bad_request, formatted("line {}: {}", line, cause)};
 }
 
 std::string quoted_cell(std::string_view cell) {

@@ -8,6 +8,7 @@
 #include "client/cli/csv/time_columns.h"
 #include "schema/text/ascii.h"
 #include "schema/text/iso_time.h"
+#include "schema/util/format.h"
 
 namespace sedge::cli::csv {
 namespace {
@@ -39,7 +40,7 @@ Table::Table(std::string text, const Layout& layout, std::uint64_t footer_lines)
       reader_(*text_, layout.separator) {}
 
 Result<Table> Table::open(std::string bytes, const TableOptions& options, Notes& notes, const RecordCheck& check) {
-    auto text = text_of_file(std::move(bytes), notes);
+    auto text = text_of_file(std::move(bytes));
     if (!text.ok()) return text.status();
     remove_footer(*text, options.footer_lines, notes);
     const auto layout = find_layout(*text, options.separator, options.header_line, notes);
@@ -78,7 +79,7 @@ Status Table::read_header(std::optional<std::uint64_t> data_line, Notes& notes) 
         const auto is_read = skipped.next(row);
         if (!is_read.ok() || !*is_read || row.line >= *data_line) break;
         if (std::ranges::none_of(row.cells, is_number_or_date)) continue;
-        notes.push_back("--data-line skips line " + std::to_string(row.line) + ", which looks like a record");
+        notes.push_back(formatted("--data-line skips line {}, which looks like a record", row.line));
         break;
     }
     reader_.skip_to_line(data_line.value_or(0));
@@ -95,10 +96,9 @@ Result<bool> Table::next_row(RowReader& reader, Row& row) const {
         // The header's last columns may lack names.
         if (row.cells.size() != header_.cells.size() && (row.cells.size() < width || row.extent() > width)) {
             const std::size_t cells = std::max(row.extent(), std::min(row.cells.size(), width));
-            return error_at(row.line, "the row has " + std::to_string(cells) + (cells == 1 ? " cell" : " cells") +
-                                          ", but the header on line " + std::to_string(header_.line) + " has " +
-                                          std::to_string(width) +
-                                          "; correct one of them, or give --separator or --header-line");
+            return error_at(row.line, formatted("the row has {}{}, but the header on line {} has {}; correct one of "
+                                                "them, or give --separator or --header-line",
+                                                cells, cells == 1 ? " cell" : " cells", header_.line, width));
         }
         row.cells.resize(header_.cells.size());
         if (row.cells == header_.cells) continue;
@@ -223,19 +223,19 @@ Status Table::check_rows_are_records(bool has_data_line, Notes& notes) const {
         if (!has_data_line && looks_like_heading(row))
             return with_footer_advice(
                 row,
-                error_at(row.line, "the row has words where the others have numbers or dates; line " +
-                                       std::to_string(header_.line) + " was taken as the header (" + header_in_words() +
-                                       "); if that is wrong, give --header-line with the header's line, and otherwise "
-                                       "--data-line with the first record's line"));
+                error_at(row.line, formatted("the row has words where the others have numbers or dates; line {} was "
+                                             "taken as the header ({}); if that is wrong, give --header-line with the "
+                                             "header's line, and otherwise --data-line with the first record's line",
+                                             header_.line, header_in_words())));
         if (!looks_like_total(row) && !looks_like_closing_remark(row))
             footer.reset();
         else if (!footer)
             footer = row;
     }
     if (footer && footer->line > first_line_)
-        notes.push_back("line " + std::to_string(footer->line) + " looks like a " +
-                        (looks_like_total(*footer) ? "total" : "remark") + ", and is a record all the same" +
-                        footer_advice(footer->rest, footer_lines_));
+        notes.push_back(formatted("line {} looks like a {}, and is a record all the same{}", footer->line,
+                                  looks_like_total(*footer) ? "total" : "remark",
+                                  footer_advice(footer->rest, footer_lines_)));
     return {};
 }
 

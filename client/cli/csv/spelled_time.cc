@@ -7,6 +7,7 @@
 #include "client/cli/csv/cell_scanner.h"
 #include "schema/text/ascii.h"
 #include "schema/text/iso_time.h"
+#include "schema/util/format.h"
 #include "schema/util/quantity.h"
 
 namespace sedge::cli::csv {
@@ -99,7 +100,7 @@ std::optional<std::string> take_iso_date(CellScanner& scanner, DateOrder order) 
                                            std::chrono::month(value_of_digits(digits->month)),
                                            std::chrono::day(value_of_digits(digits->day))};
     if (!date.ok() || year < kFirstYear || year > kLastYear) return std::nullopt;
-    return std::to_string(year) + "-" + padded_to_two(digits->month) + "-" + padded_to_two(digits->day);
+    return formatted("{}-{}-{}", year, padded_to_two(digits->month), padded_to_two(digits->day));
 }
 
 // "9:05", "09:05:30,25", "9:05 pm", "09.05.30", "9h05", "09:05:30:250", "24:00".

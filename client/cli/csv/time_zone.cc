@@ -1,8 +1,8 @@
 #include "client/cli/csv/time_zone.h"
 
-#include <cstdlib>
+#include <chrono>
 #include <ctime>
-#include <filesystem>
+#include <stdexcept>
 
 #include "client/cli/csv/csv_rows.h"
 #include "schema/text/ascii.h"
@@ -27,31 +27,23 @@ std::optional<int> fixed_offset_minutes(const std::string& name) {
     return static_cast<int>((ms_of(noon) - ms_of(there->text())) / 60'000);
 }
 
-Status unknown_zone(const std::string& name) {
-    std::error_code ignored;
-    const bool has_zones = std::filesystem::exists("/usr/share/zoneinfo/Europe", ignored);
-    const bool needs_zones = !has_zones && name.find('/') != std::string::npos;
-    return {ErrorCode::bad_request,
-            "this machine knows no zone " + quoted_cell(name) +
-                (needs_zones ? "; install tzdata" : "; name a region and a city, such as Europe/Oslo") +
-                ", or give an offset such as +01:00"};
-}
-
 }  // namespace
 
 Result<ZoneRule> zone_called(const std::string& name) {
     if (const auto minutes = fixed_offset_minutes(name))
         return ZoneRule([fixed = *minutes](std::int64_t) { return fixed; });
-    if (lower_case(name) != "local") {
-        // The C library would take an unknown name for UTC.
-        const std::string file = "/usr/share/zoneinfo/" + name;
-        std::error_code ignored;
-        if (name.find('.') != std::string::npos || !std::filesystem::is_regular_file(file, ignored))
-            return unknown_zone(name);
-        ::setenv("TZ", (":" + file).c_str(), 1);
+    // std::chrono::current_zone() ignores the variable TZ.
+    if (lower_case(name) == "local") return ZoneRule(local_offset_minutes);
+    try {
+        return ZoneRule([zone = std::chrono::locate_zone(name)](std::int64_t unix_ms) {
+            const std::chrono::sys_seconds time{std::chrono::seconds(unix_ms / 1'000)};
+            return static_cast<int>(zone->get_info(time).offset / std::chrono::minutes(1));
+        });
+    } catch (const std::runtime_error&) {
+        return Status{ErrorCode::bad_request,
+                      "this machine knows no zone " + quoted_cell(name) +
+                          "; name a region and a city, such as Europe/Oslo, or give an offset such as +01:00"};
     }
-    ::tzset();
-    return ZoneRule(local_offset_minutes);
 }
 
 }  // namespace sedge::cli::csv

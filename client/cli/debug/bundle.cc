@@ -10,6 +10,8 @@
 #include "client/cli/output/output.h"
 #include "schema/text/json_views.h"
 #include "schema/text/link_json.h"
+#include "schema/util/format.h"
+#include "schema/util/join.h"
 #include "schema/util/printable.h"
 #include "schema/version.h"
 
@@ -107,10 +109,10 @@ BundlePart collect_moves(Admin& admin) {
     });
 }
 
-// Nothing of a mesh that has no links, or is too old to have any.
+// Nothing of a mesh that has no links.
 BundlePart collect_links(Admin& admin) {
     const auto listed = admin.list_links();
-    if (listed.ok() ? listed->empty() : listed.status().code == ErrorCode::unsupported_version) return {};
+    if (listed.ok() && listed->empty()) return {};
     return BundlePart::of("links.json", listed, [&](const auto& links, BundlePart& part) {
         std::vector<std::string> documents;
         for (const LinkInfo& each : links) {
@@ -206,9 +208,9 @@ int write_bundle(const Context& context, const std::string& path) {
     if (const Status status = archive.finish(); !status.ok()) return fail(status);
 
     const json_views::Json json{{"file", path}, {"files", bundle.files()}, {"missing", bundle.missing()}};
-    const bool is_printed = print(context.json ? json_views::document(json, kIndented)
-                                               : "wrote " + printable(path) + " with " +
-                                                     std::to_string(bundle.files().size()) + " files\n");
+    const bool is_printed =
+        print(context.json ? json_views::document(json, kIndented)
+                           : formatted("wrote {} with {} files\n", printable(path), bundle.files().size()));
     if (!cluster.ok()) return report_failure(context, "the bundle has nothing of the mesh", cluster.status());
     for (const std::string& line : bundle.missing()) complain("the bundle lacks " + line);
     return is_printed && bundle.missing().empty() ? kDone : kLeftUndone;

@@ -1,7 +1,6 @@
 #include "client/cli/debug/tar_writer.h"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <unistd.h>
 #include <zlib.h>
 
@@ -11,6 +10,7 @@
 #include <utility>
 
 #include "client/cli/clocks.h"
+#include "schema/util/format.h"
 
 namespace sedge::cli::debug {
 namespace {
@@ -24,7 +24,7 @@ std::string tar_header(std::string_view folder, std::string_view name, std::size
     const auto put = [&header](std::size_t at, std::string_view text) { header.replace(at, text.size(), text); };
     put(0, name);
     // The mode, the owner, the group, the size and the time, each in octal and ended by a zero byte.
-    put(kModeAt, fmt::format("0000600{0}0000000{0}0000000{0}{1:011o}{0}{2:011o}", '\0', size, unix_time_ms() / 1000));
+    put(kModeAt, formatted("0000600{0}0000000{0}0000000{0}{1:011o}{0}{2:011o}", '\0', size, unix_time_ms() / 1000));
     put(kChecksumAt, "        ");  // the field counts as spaces
     put(kTypeAt, "0");
     put(kMagicAt, "ustar");
@@ -33,7 +33,7 @@ std::string tar_header(std::string_view folder, std::string_view name, std::size
     const unsigned sum = std::accumulate(header.begin(), header.end(), 0U, [](unsigned so_far, char c) {
         return so_far + static_cast<unsigned char>(c);
     });
-    put(kChecksumAt, fmt::format("{:06o}{}", sum, '\0'));
+    put(kChecksumAt, formatted("{:06o}{}", sum, '\0'));
     return header;
 }
 

@@ -13,6 +13,7 @@
 #include "client/cli/input/json_record.h"
 #include "client/cli/output/complaint.h"
 #include "schema/util/to_size.h"
+#include "schema/util/utf8.h"
 
 namespace sedge::cli {
 namespace {
@@ -29,7 +30,7 @@ std::deque<std::string> lines_of(std::string_view text, const std::string& delim
 std::string check_input_files(const std::vector<std::string>& files) {
     for (const std::string& file : files) {
         if (file == "-") continue;
-        struct stat status {};
+        struct stat status{};
         if (stat(file.c_str(), &status) != 0 || access(file.c_str(), R_OK) != 0)
             return "cannot read the file '" + file + "': " + std::strerror(errno);
         if (S_ISDIR(status.st_mode)) return "'" + file + "' is a directory; name the files in it";
@@ -74,9 +75,8 @@ LineReader::Next InputFiles::next(std::string_view& line) {
         if (next != LineReader::Next::end) return next;
         if (reader_->error() == 0)
             open_next();
-        else if (reader_->error() == EILSEQ && reader_->encoding() != nullptr)
-            fail("it begins as " + std::string(reader_->encoding()) + ", but " + name_of(line_number_ + 1) +
-                 " is not valid in that encoding");
+        else if (reader_->is_utf16())
+            fail("line 1 " + not_utf8(true));
         else
             fail(std::strerror(reader_->error()));
     }
@@ -107,10 +107,7 @@ LineReader::Next InputFiles::next_json(std::string_view& line) {
 }
 
 void InputFiles::fill() {
-    if (!reader_) return;
-    reader_->fill();
-    if (reader_->encoding() != nullptr && !std::exchange(has_noted_encoding_, true))
-        complain("note: the input is " + std::string(reader_->encoding()) + " text and is sent as UTF-8");
+    if (reader_) reader_->fill();
 }
 
 std::string InputFiles::name_of(std::uint64_t line_number) const {

@@ -62,7 +62,6 @@ class InputFiles {
     int fd_ = -1;
     std::uint64_t line_number_ = 0;
     bool has_failed_ = false;
-    bool has_noted_encoding_ = false;
 };
 
 }  // namespace sedge::cli

@@ -20,7 +20,7 @@ bool LineReader::fill() {
         append(std::string_view(buffer_).substr(0, static_cast<std::size_t>(got)));
     else
         finish(got == 0);
-    return got > 0 && !is_misencoded();
+    return got > 0 && !is_utf16();
 }
 
 }  // namespace sedge::cli

@@ -16,8 +16,8 @@ class LineReader : public LineSplitter {
 
     // Reads once; blocks if there is nothing. False at the end or on an error: then a last line without newline may be left.
     bool fill();
-    // errno of the read that failed; 0 at a plain end. EILSEQ: the input is not valid in its encoding().
-    int error() const { return error_ == 0 && is_misencoded() ? EILSEQ : error_; }
+    // errno of the read that failed; 0 at a plain end. EILSEQ: the input is UTF-16.
+    int error() const { return error_ == 0 && is_utf16() ? EILSEQ : error_; }
 
   private:
     int fd_;

@@ -4,6 +4,7 @@
 #include "client/cli/parse.h"
 #include "schema/text/escapes.h"
 #include "schema/text/line_splitter.h"
+#include "schema/util/format.h"
 #include "schema/util/utf8.h"
 
 namespace sedge::cli {
@@ -119,9 +120,9 @@ Status RecordParser::parse_json_line(std::string_view line) {
     auto parsed = parse_json_record(line);
     if (!parsed.ok()) return parsed.status();
     if (parsed->timestamp_ms && looks_like_other_unit(*parsed->timestamp_ms))
-        note_once(Note::timestamp_unit, "\"timestamp_ms\": " + std::to_string(*parsed->timestamp_ms) +
-                                            " is stored as milliseconds but looks like another unit; "
-                                            "the field \"timestamp\" takes s, ms, us and ns");
+        note_once(Note::timestamp_unit, formatted("\"timestamp_ms\": {} is stored as milliseconds but looks like "
+                                                  "another unit; the field \"timestamp\" takes s, ms, us and ns",
+                                                  *parsed->timestamp_ms));
     adopt(std::move(*parsed));
     return {};
 }

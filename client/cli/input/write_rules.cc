@@ -22,7 +22,7 @@ Result<std::vector<std::string>> writable_keys(const Context& context, const std
         Connection(context.connect_options()).call_until(ListUsersRequest{.effective = true}, context.timeout_ms);
     if (is_retriable(reply.status.code) || is_maybe_done(reply.status.code)) return reply.status;
     const auto* listed = std::get_if<ListUsersResponse>(&reply.body);
-    if (listed == nullptr) return keys;  // the node is too old to have users
+    if (listed == nullptr) return keys;
     const auto self = std::ranges::find(listed->users, to_z85(context.keys->public_key), &UserInfo::public_key);
     if (self == listed->users.end()) return keys;  // the admin is not a stored user
     for (const Permission& each : self->permissions)

@@ -15,6 +15,7 @@
 #include "client/key_values.h"
 #include "schema/keys/key_writes.h"
 #include "schema/text/json_views.h"
+#include "schema/util/format.h"
 #include "schema/util/printable.h"
 #include "schema/util/quantity.h"
 
@@ -66,8 +67,6 @@ int report_kv_failure(const Context& context, const KeyValues& store, const std:
         Admin admin(context.connect_options(), context.timeout_ms);
         status = with_suggestion(admin, std::move(status), topic);
     }
-    if (status.code == ErrorCode::unknown_api)
-        status = {ErrorCode::invalid_config, "a node of the mesh is too old for last values; upgrade all nodes first"};
     const int code = report_failure(context, what, status, store.last_node());
     // A script must not take these for a key without a value, or for a failed condition.
     if (code == kRefused && is_retriable(status.code)) return kTimedOut;
@@ -113,8 +112,8 @@ bool print_listing(const KeyPrinter& printer, const KeyListing& listing) {
 }
 
 void tell_of_skipped(const ConsumerProblem& problem) {
-    complain(problem.topic + " partition " + std::to_string(problem.partition.value) + ": at offset " +
-             std::to_string(problem.from.value) + ": " + problem.status.message);
+    complain(formatted("{} partition {}: at offset {}: {}", problem.topic, problem.partition.value, problem.from.value,
+                       problem.status.message));
 }
 
 void tell_of_wildcards(const KeyListing& listing, const std::vector<std::string>& filters) {
@@ -237,7 +236,7 @@ int kv_watch(const Context& context, const KvArguments& arguments) {
     const bool is_complete = watch->present.is_complete;
     tell_of_wildcards(watch->present, arguments.filters);
     const std::size_t keys = std::exchange(watch->present, {}).records.size();
-    complain(std::to_string(keys) + (keys == 1 ? " key has a value" : " keys have a value") + "; watching for changes");
+    complain(formatted("{}{}; watching for changes", keys, keys == 1 ? " key has a value" : " keys have a value"));
     const int code = follow_changes(context, arguments, *printer, *watch->changes);
     return code == kDone && !is_complete ? kLeftUndone : code;
 }

@@ -14,7 +14,9 @@
 #include "client/cli/security/new_key_files.h"
 #include "schema/batch/crc32c.h"
 #include "schema/remote/remote_rules.h"
+#include "schema/text/iso_time.h"
 #include "schema/text/link_json.h"
+#include "schema/util/join.h"
 
 namespace sedge::cli {
 namespace {
@@ -107,8 +109,6 @@ int invite_create(const Context& context, const InviteArguments& arguments) {
     status = created.ok() ? files.install_staged() : created.status();
     if (!status.ok()) return report_failure(context, "create an invitation", status, admin.last_node());
     const auto info = std::ranges::find(created->invitations, name, &InvitationInfo::name);
-    if (info != created->invitations.end() && info->quota != request.quota)
-        complain("warning: the invitation has no quotas, because the hub runs an older release");
     if (context.json && info != created->invitations.end())
         return print(invitation_json(*info, created->now_ms) + "\n") ? kDone : kLeftUndone;
     return print("invitation " + name + " written to " + arguments.out + "; sites will dial " + join(*addresses, ", ") +

@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "client/cli/output/description.h"
+#include "schema/util/format.h"
+#include "schema/util/join.h"
 #include "schema/util/printable.h"
 #include "schema/util/quantity.h"
 
@@ -32,7 +34,7 @@ std::string link_patterns_text(const std::vector<std::string>& patterns) {
 std::string link_priority_text(const LinkDefinition& link) {
     std::vector<std::string> parts{std::to_string(link.priority)};
     for (const TopicPriority& each : link.topic_priorities)
-        parts.push_back(each.pattern + "=" + std::to_string(each.priority));
+        parts.push_back(formatted("{}={}", each.pattern, each.priority));
     return join(parts);
 }
 
@@ -59,9 +61,8 @@ LinkLines link_status_lines(const LinkInfo& info, std::uint64_t now_ms) {
                                               human_bytes(status.monthly_wire_bytes) + " a month");
     if (status.gaps.records > 0) {
         const std::uint64_t last_ms = status.gaps.last_ms;
-        lines.emplace_back("gaps", std::to_string(status.gaps.records) +
-                                       " records were dropped before they were copied" +
-                                       (last_ms == 0 ? "" : ", the last " + time_since(last_ms, now_ms) + " ago"));
+        lines.emplace_back("gaps", formatted("{} records were dropped before they were copied{}", status.gaps.records,
+                                             last_ms == 0 ? "" : ", the last " + time_since(last_ms, now_ms) + " ago"));
     }
     if (!status.divergence.empty()) lines.emplace_back("diverged", status.divergence);
     if (status.dead_letters > 0) lines.emplace_back("dead letters", std::to_string(status.dead_letters));

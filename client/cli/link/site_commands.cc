@@ -9,6 +9,8 @@
 #include "client/cli/output/output.h"
 #include "client/cli/parse.h"
 #include "schema/text/site_json.h"
+#include "schema/util/format.h"
+#include "schema/util/join.h"
 #include "schema/util/printable.h"
 #include "schema/util/quantity.h"
 
@@ -71,7 +73,7 @@ std::string site_description(const SiteInfo& site, std::uint64_t now_ms, Display
                      {{"release", report.release},
                       {"calls every", format_duration_ms(report.interval_ms)},
                       {"complete until", time_cell(report.complete_until_ms)},
-                      {"lag", std::to_string(report.lag_records) + " records, " + human_bytes(report.lag_bytes)},
+                      {"lag", formatted("{} records, {}", report.lag_records, human_bytes(report.lag_bytes))},
                       {"gaps", std::to_string(report.gap_records) + " records"},
                       {"problems", report.problems.empty() ? "none" : join(report.problems, ", ")}});
     }

@@ -25,8 +25,6 @@ class MqttClients {
     Status take(const mqtt::StoredClient& client, bool ends_session);
 
   private:
-    Result<std::vector<MqttClientInfo>> list_of_release_0_3(const std::string& first, bool is_one);
-
     Admin admin_;
     backup::MeshCalls mesh_;
     const backup::PartitionAddress log_{std::string(kMqttSessionsTopic), {}};
@@ -39,8 +37,6 @@ Result<std::vector<MqttClientInfo>> MqttClients::list(const std::string& first, 
     for (ListMqttClientsRequest request{first, is_one ? 1 : limits::kMaxListedMqttClients};;
          request.first = all.back().id + '\0') {
         const Reply reply = mesh_.call({}, request);
-        if (reply.status.code == ErrorCode::unknown_api || reply.status.code == ErrorCode::unsupported_version)
-            return list_of_release_0_3(first, is_one);
         if (!reply.status.ok()) return reply.status;
         const auto& page = std::get<MqttClientsResponse>(reply.body);
         all.insert(all.end(), page.clients.begin(), page.clients.end());
@@ -56,23 +52,6 @@ Result<std::vector<mqtt::StoredClient>> MqttClients::read(const std::string& fir
                    : topic.status();
     if (!status.ok() && status.code != ErrorCode::unknown_topic) return status;
     return page.clients();
-}
-
-Result<std::vector<MqttClientInfo>> MqttClients::list_of_release_0_3(const std::string& first, bool is_one) {
-    const auto clients = read(first, is_one);
-    if (!clients.ok()) return clients.status();
-    mqtt::TopicsByName topics;
-    std::vector<MqttClientInfo> all;
-    for (const mqtt::StoredClient& client : *clients) {
-        for (const mqtt::TopicOffsets& cursor : client.session.delivery.cursors) {
-            const auto [topic, is_new] = topics.try_emplace(cursor.topic);
-            if (!is_new) continue;
-            if (auto described = admin_.describe_topic_for(Operation::read, cursor.topic); described.ok())
-                topic->second = std::move(described).value();
-        }
-        all.emplace_back(client.info()).backlog = mqtt::backlog_of(client, topics);
-    }
-    return all;
 }
 
 Status MqttClients::take(const mqtt::StoredClient& client, bool ends_session) {

@@ -16,6 +16,7 @@
 #include "schema/mqtt/retained_record.h"
 #include "schema/mqtt/topic_names.h"
 #include "schema/text/mqtt_json.h"
+#include "schema/util/format.h"
 #include "schema/util/printable.h"
 
 namespace sedge::cli {
@@ -43,7 +44,6 @@ class MqttMessages {
     bool await_transactions(const std::string& filter);
 
   private:
-    Reply call(const RequestBody& request);
     std::vector<std::string> topics_reached_by(const std::string& filter);
 
     const Context& context_;
@@ -54,19 +54,13 @@ class MqttMessages {
     const std::uint64_t timestamp_ms_ = unix_time_ms();
 };
 
-Reply MqttMessages::call(const RequestBody& request) {
-    Reply reply = mesh_.call({}, request);
-    if (reply.status.code == ErrorCode::unknown_api)
-        reply.status.message = "the node is too old for this command; upgrade it";
-    return reply;
-}
-
 Result<std::string> MqttMessages::topic_for(const std::string& name, bool retain) {
-    const Reply reply = call(FindMqttTopicRequest{name, retain});
+    const Reply reply = mesh_.call({}, FindMqttTopicRequest{name, retain});
     if (!reply.status.ok()) return reply.status;
     const auto& found = std::get<FindMqttTopicResponse>(reply.body);
     if (found.exists) return found.topic;
-    Status status = call(CreateTopicRequest{found.topic, 1, kDefaultReplicas, {{"max_batch_bytes", "4MB"}}}).status;
+    Status status =
+        mesh_.call({}, CreateTopicRequest{found.topic, 1, kDefaultReplicas, {{"max_batch_bytes", "4MB"}}}).status;
     if (status.ok() || status.code == ErrorCode::topic_exists) return found.topic;
     status.message =
         "the topic '" + found.topic + "' must be created first" +
@@ -90,7 +84,7 @@ std::future<Delivery> MqttMessages::send(const std::string& topic, const std::st
 
 Status MqttMessages::list(const std::string& filter) {
     for (;;) {
-        const Reply reply = call(ReadMqttRetainedRequest{filter, listing_.position()});
+        const Reply reply = mesh_.call({}, ReadMqttRetainedRequest{filter, listing_.position()});
         if (!reply.status.ok()) return reply.status;
         const auto& page = std::get<MqttRetainedResponse>(reply.body);
         listing_.add(page);
@@ -116,7 +110,7 @@ bool MqttMessages::await_listing(const std::string& filter, std::vector<std::str
 
 // A user that may not list the rules learns the topic of one name that matches.
 std::vector<std::string> MqttMessages::topics_reached_by(const std::string& filter) {
-    const Reply listed = call(ListMqttRulesRequest{});
+    const Reply listed = mesh_.call({}, ListMqttRulesRequest{});
     if (listed.status.ok()) {
         const auto& response = std::get<MqttRulesResponse>(listed.body);
         std::vector<MqttRule> rules = response.rules;
@@ -125,9 +119,8 @@ std::vector<std::string> MqttMessages::topics_reached_by(const std::string& filt
         return {topics.begin(), topics.end()};
     }
     std::string name = filter;
-    std::ranges::replace_if(
-        name, [](char each) { return each == '+' || each == '#'; }, '_');
-    const Reply found = call(FindMqttTopicRequest{name, false});
+    std::ranges::replace_if(name, [](char each) { return each == '+' || each == '#'; }, '_');
+    const Reply found = mesh_.call({}, FindMqttTopicRequest{name, false});
     if (!found.status.ok()) return {};
     return {std::get<FindMqttTopicResponse>(found.body).topic};
 }
@@ -189,10 +182,9 @@ int mqtt_publish(const Context& context, const MqttArguments& arguments) {
     const Delivery stored = messages.send(*topic, name, arguments.value, arguments.retain).get();
     if (!stored.status.ok()) return report_failure(context, "publish to " + quoted, stored.status);
     const std::string text =
-        context.json
-            ? mqtt_published_json(name, *topic, stored.partition, stored.offset, JsonStyle::indented)
-            : printable(quoted) + " stored in " + *topic + ", partition " + std::to_string(stored.partition.value) +
-                  ", offset " + std::to_string(stored.offset.value) + "\n";
+        context.json ? mqtt_published_json(name, *topic, stored.partition, stored.offset, JsonStyle::indented)
+                     : formatted("{} stored in {}, partition {}, offset {}\n", printable(quoted), *topic,
+                                 stored.partition.value, stored.offset.value);
     if (!print(text)) return kLeftUndone;
     return !arguments.retain || messages.await_listing(name, {name}, arguments.value) ? kDone : complain_of_listing();
 }
@@ -247,8 +239,7 @@ int mqtt_retained_clear(const Context& context, const MqttArguments& arguments) 
         return kLeftUndone;
     }
     if (!messages.await_listing(arguments.filter, cleared, "")) return complain_of_listing();
-    return refused.empty() ? kDone
-                           : report_failure(context, "clear " + std::to_string(refused.size()) + " more", refusal);
+    return refused.empty() ? kDone : report_failure(context, formatted("clear {} more", refused.size()), refusal);
 }
 
 }  // namespace sedge::cli

@@ -5,6 +5,7 @@
 #include "client/cli/output/output.h"
 #include "client/cli/output/table.h"
 #include "schema/text/mqtt_json.h"
+#include "schema/util/format.h"
 #include "schema/util/printable.h"
 
 namespace sedge::cli {
@@ -16,9 +17,10 @@ void warn_of_backlogs(backup::MeshCalls& calls) {
     if (!reply.status.ok()) return;
     for (const LinkInfo& each : std::get<ListLinksResponse>(reply.body).links) {
         if (each.link.push.empty() || each.status.lag_records == 0) continue;
-        complain("warning: the link '" + each.link.name + "' has a lag of " + std::to_string(each.status.lag_records) +
-                 " records, which the next messages of a moved MQTT topic may overtake; publish their retained "
-                 "messages again once the lag is 0");
+        complain(
+            formatted("warning: the link '{}' has a lag of {} records, which the next messages of a moved MQTT topic "
+                      "may overtake; publish their retained messages again once the lag is 0",
+                      each.link.name, each.status.lag_records));
     }
 }
 

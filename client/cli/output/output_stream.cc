@@ -31,7 +31,7 @@ void sync_directory_of(int fd) {
 }  // namespace
 
 OutputStream::OutputStream(int fd) : fd_(fd) {
-    struct stat status {};
+    struct stat status{};
     if (fstat(fd, &status) != 0) return;
     is_on_disk_ = S_ISREG(status.st_mode) || S_ISBLK(status.st_mode);
     if (S_ISSOCK(status.st_mode)) kind_ = Kind::socket;

@@ -5,6 +5,8 @@
 #include <string>
 #include <string_view>
 
+#include "schema/util/format.h"
+
 namespace sedge::cli {
 namespace {
 
@@ -12,7 +14,7 @@ constexpr std::size_t kMostListed = 5;
 
 using ProblemGroup = std::vector<const HealthProblem*>;
 
-std::vector<ProblemGroup> group_by(const ProblemGroup& problems, std::string HealthProblem::*field) {
+std::vector<ProblemGroup> group_by(const ProblemGroup& problems, std::string HealthProblem::* field) {
     std::vector<ProblemGroup> groups;
     std::map<std::string_view, std::size_t> index;
     for (const HealthProblem* problem : problems) {
@@ -27,8 +29,7 @@ std::string subjects_of(const ProblemGroup& group) {
     std::string text = group.front()->subject;
     for (std::size_t i = 1; i < std::min(group.size(), kMostListed); ++i) text += ", " + group[i]->subject;
     if (group.size() <= kMostListed) return text;
-    return text + " and " + std::to_string(group.size() - kMostListed) + " more (" + std::to_string(group.size()) +
-           " in all)";
+    return formatted("{} and {} more ({} in all)", text, group.size() - kMostListed, group.size());
 }
 
 }  // namespace
@@ -50,8 +51,7 @@ std::vector<HealthProblem> grouped_problems(const std::vector<HealthProblem>& pr
             left -= same.size();
         }
         if (left > 0)
-            rows.push_back({kind.front()->kind,
-                            std::to_string(left) + " more (" + std::to_string(kind.size()) + " in all)",
+            rows.push_back({kind.front()->kind, formatted("{} more ({} in all)", left, kind.size()),
                             "`sedge cluster health --json` lists each"});
     }
     return rows;

@@ -10,6 +10,7 @@
 
 #include "client/cli/clocks.h"
 #include "client/cli/output/table.h"
+#include "schema/util/join.h"
 #include "schema/util/printable.h"
 
 namespace sedge::cli {

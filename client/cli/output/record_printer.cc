@@ -4,6 +4,7 @@
 
 #include "client/cli/output/complaint.h"
 #include "client/cli/output/json_output.h"
+#include "schema/util/format.h"
 
 namespace sedge::cli {
 namespace {
@@ -25,8 +26,10 @@ void RecordPrinter::append(const ConsumerRecord& record) {
     const auto* table = std::get_if<csv::CsvFormat>(&format_);
     if (table == nullptr) return append_json(record, output_.text());
     if (!table->append(record, output_.text()) && !std::exchange(has_noted_no_fields_, true))
-        complain("note: the fields stay empty for values that are neither JSON nor msgpack, first at " + place_.first +
-                 " partition " + std::to_string(place_.second) + " offset " + std::to_string(record.offset.value));
+        complain(
+            formatted("note: the fields stay empty for values that are neither JSON nor msgpack, first at {} partition "
+                      "{} offset {}",
+                      place_.first, place_.second, record.offset.value));
 }
 
 void RecordPrinter::hold(Records records, Place place, Offset limit) {

@@ -4,6 +4,7 @@
 #include <array>
 #include <cstdio>
 
+#include "schema/util/join.h"
 #include "schema/util/printable.h"
 
 namespace sedge::cli {
@@ -70,15 +71,6 @@ std::string human_bytes(std::uint64_t bytes) {
     std::array<char, 32> text{};
     std::snprintf(text.data(), text.size(), unit == 0 ? "%.0f %s" : "%.1f %s", value, kUnits[unit]);
     return text.data();
-}
-
-std::string join(const std::vector<std::string>& parts, std::string_view separator) {
-    std::string all;
-    for (const auto& part : parts) {
-        if (&part != &parts.front()) all += separator;
-        all += part;
-    }
-    return all;
 }
 
 }  // namespace sedge::cli

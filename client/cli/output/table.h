@@ -33,6 +33,4 @@ class Table {
 // "999 B", "12.3 MB": powers of 1000.
 std::string human_bytes(std::uint64_t bytes);
 
-std::string join(const std::vector<std::string>& parts, std::string_view separator = ",");
-
 }  // namespace sedge::cli

@@ -1,6 +1,7 @@
 #include "client/cli/plain_sockets/entry_text.h"
 
 #include "schema/text/zmq_json.h"
+#include "schema/util/join.h"
 #include "schema/util/printable.h"
 #include "schema/util/shell_word.h"
 

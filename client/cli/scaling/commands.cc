@@ -60,7 +60,6 @@ void add_partition_commands(CLI::App& app, Context& context) {
     run(move, context, arguments, partition_move);
 
     auto* moves = add(*partition, "moves", "List the moves under way, with their progress", "sedge partition moves");
-    moves->alias("list-moves");
     moves->add_option("topic", arguments->topic, "Only this topic");
     run(moves, context, arguments, partition_moves);
 

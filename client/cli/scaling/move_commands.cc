@@ -8,6 +8,8 @@
 #include "client/cli/parse.h"
 #include "client/cli/scaling/commands.h"
 #include "client/cli/scaling/move_watch.h"
+#include "schema/util/format.h"
+#include "schema/util/join.h"
 
 namespace sedge::cli {
 namespace {
@@ -35,8 +37,8 @@ Result<MoveGoal::State> check_targets(Admin& admin, const MoveTargets& targets) 
             const PartitionInfo& partition = topics[i]->partitions[index];
             if (!partition.moving_to.empty()) return MoveGoal::State{};
             if (partition.replicas == target) continue;
-            state = {.missed = "the move of " + names[i] + "/" + std::to_string(index) +
-                               " was cancelled or redirected; its replicas are " + join(partition.replicas)};
+            state = {.missed = formatted("the move of {}/{} was cancelled or redirected; its replicas are {}", names[i],
+                                         index, join(partition.replicas))};
         }
     }
     return state;
@@ -87,13 +89,13 @@ int partition_move(const Context& context, const PartitionArguments& arguments) 
         if (!trimmed(node).empty()) to.emplace_back(trimmed(node));
     if (to.empty()) return refuse_usage("--to names no node; give all future replicas, such as --to a,b,c");
 
-    const std::string name = topic + "/" + std::to_string(index);
+    const std::string name = formatted("{}/{}", topic, index);
     Admin admin(context.connect_options(), context.timeout_ms);
     const auto started =
         admin.move_partition({topic, PartitionIndex{index}, {to.begin(), to.end()}, arguments.options.rate});
     if (!started.ok()) return report_partition_failure(context, admin, "move " + name, arguments, started.status());
-    const MoveGoal goal = goal_of("moving", MoveTargets{{topic, {{index, to}}}},
-                                  "sedge partition cancel " + topic + " " + std::to_string(index));
+    const MoveGoal goal =
+        goal_of("moving", MoveTargets{{topic, {{index, to}}}}, formatted("sedge partition cancel {} {}", topic, index));
     return follow_moves(context, admin, *started, arguments.options, goal, name + " is on " + join(to));
 }
 

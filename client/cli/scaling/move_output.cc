@@ -1,6 +1,8 @@
 #include "client/cli/scaling/move_output.h"
 
 #include "schema/text/json_views.h"
+#include "schema/util/format.h"
+#include "schema/util/join.h"
 
 namespace sedge::cli {
 namespace {
@@ -11,14 +13,14 @@ std::string bytes_cell(std::uint64_t bytes, Display display) {
 
 std::string unlisted_line(const MovesResponse& moves) {
     if (moves.count <= moves.moves.size()) return {};
-    return "and " + std::to_string(moves.count - moves.moves.size()) + " more\n";
+    return formatted("and {} more\n", moves.count - moves.moves.size());
 }
 
 }  // namespace
 
 std::string moves_text(std::uint64_t count) { return std::to_string(count) + (count == 1 ? " move" : " moves"); }
 
-std::string partition_text(const MoveInfo& move) { return move.topic + "/" + std::to_string(move.partition.value); }
+std::string partition_text(const MoveInfo& move) { return formatted("{}/{}", move.topic, move.partition.value); }
 
 std::string plan_table(const MovesResponse& moves, Display display) {
     if (moves.moves.empty()) return {};

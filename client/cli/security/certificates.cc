@@ -11,6 +11,8 @@
 #include <random>
 #include <utility>
 
+#include "schema/util/format.h"
+
 namespace sedge::cli {
 namespace {
 
@@ -51,12 +53,10 @@ std::string pem_text(Write write) {
 
 PemPair to_pem(const CertifiedKey& made) {
     std::tm end{};
-    std::array<char, 16> day{};
     ASN1_TIME_to_tm(X509_get0_notAfter(made.certificate.get()), &end);
-    std::strftime(day.data(), day.size(), "%F", &end);
     return {pem_text([&](BIO* out) { return PEM_write_bio_X509(out, made.certificate.get()); }),
             pem_text([&](BIO* out) { return PEM_write_bio_PrivateKey(out, made.key.get(), {}, {}, 0, {}, {}); }),
-            day.data()};
+            formatted("{}-{:02}-{:02}", end.tm_year + 1900, end.tm_mon + 1, end.tm_mday)};
 }
 
 Result<CertifiedKey> read_authority(const PemPair& pem) {

@@ -5,7 +5,7 @@
 #include <set>
 
 #include "client/cli/backup/mesh_calls.h"
-#include "client/cli/descriptor.h"
+#include "client/cli/files.h"
 #include "client/cli/input/line_reader.h"
 #include "client/cli/output/complaint.h"
 #include "client/cli/output/output.h"
@@ -16,7 +16,9 @@
 #include "schema/keys/key_permissions.h"
 #include "schema/mqtt/mqtt_rule.h"
 #include "schema/mqtt/topic_names.h"
+#include "schema/util/format.h"
 #include "schema/util/printable.h"
+#include "schema/util/unique_fd.h"
 
 namespace sedge::cli {
 namespace {
@@ -28,7 +30,7 @@ constexpr std::size_t kChangesAtOnce = 32;
 Result<mosquitto::File> read_import_file(const std::string& path) {
     mosquitto::File file{path};
     if (path.empty()) return file;
-    const Descriptor source(path == "-" ? ::dup(STDIN_FILENO) : ::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+    const UniqueFd source(path == "-" ? ::dup(STDIN_FILENO) : ::open(path.c_str(), O_RDONLY | O_CLOEXEC));
     if (!source.is_open()) return file_error("open", path);
     LineReader reader(source.get(), kMaxImportLineBytes);
     std::size_t bytes = 0;
@@ -71,7 +73,7 @@ class UserImport {
         report_.omissions = std::move(import.omissions);
     }
 
-    int run(const std::vector<NodeInfo>& nodes);
+    int run();
 
   private:
     struct Change {
@@ -79,7 +81,7 @@ class UserImport {
         mosquitto::Omission source;  // the line to name if the mesh refuses it; its reason is the user's name
     };
 
-    Status plan(const std::vector<NodeInfo>& nodes);
+    Status plan();
     void plan_user(const std::string& name, const mosquitto::User& user, const UserInfo* present);
     std::vector<Reply> send(const std::vector<RequestBody>& requests);
     Status apply(const std::vector<Change>& changes);
@@ -97,10 +99,10 @@ class UserImport {
     ImportReport report_;
 };
 
-Status UserImport::plan(const std::vector<NodeInfo>& nodes) {
+Status UserImport::plan() {
     const auto present = backup::MeshCalls(context_).users_with_passwords();
     if (!present.ok()) return present.status();
-    forecast_ = UserForecast(nodes, *present);
+    forecast_ = UserForecast(*present);
     Reply rules = connection_.call_until(ListMqttRulesRequest{}, context_.timeout_ms);
     if (!rules.status.ok()) return rules.status;
     rules_ = std::get<MqttRulesResponse>(std::move(rules.body));
@@ -175,7 +177,7 @@ Status UserImport::apply(const std::vector<Change>& changes) {
 
 std::string UserImport::summary() const {
     const auto counted = [](std::size_t count, const char* noun) {
-        return std::to_string(count) + " " + noun + (count == 1 ? "" : "s");
+        return formatted("{} {}{}", count, noun, count == 1 ? "" : "s");
     };
     std::string text = (arguments_.is_dry_run ? "would add " : "added ") + counted(report_.users, "user") + " and " +
                        counted(report_.permissions, "permission") + "\n";
@@ -191,8 +193,8 @@ std::string UserImport::summary() const {
     return text;
 }
 
-int UserImport::run(const std::vector<NodeInfo>& nodes) {
-    Status status = plan(nodes);
+int UserImport::run() {
+    Status status = plan();
     if (!status.ok()) return report_failure(context_, "user import", status);
     status = apply(additions_);
     if (status.ok()) status = apply(grants_);
@@ -205,7 +207,7 @@ int UserImport::run(const std::vector<NodeInfo>& nodes) {
                              [](const mosquitto::Omission& each) { return std::tie(each.file, each.line); });
     omissions.erase(std::unique(omissions.begin(), omissions.end()), omissions.end());
     for (const mosquitto::Omission& each : omissions)
-        complain("line " + std::to_string(each.line) + " of " + each.file + " is left out: " + each.reason);
+        complain(formatted("line {} of {} is left out: {}", each.line, each.file, each.reason));
     const bool is_printed = print(context_.json ? json_of_import(report_) : summary());
     if (status.ok()) return is_printed && omissions.empty() ? kDone : kLeftUndone;
     const int code = report_failure(context_, "user import", status);
@@ -226,7 +228,7 @@ int user_import(const Context& context, const ImportArguments& arguments) {
     if (!import.ok()) return refuse_usage("user import: " + import.status().message + "; nothing was changed");
     const auto cluster = backup::first_contact(context);
     if (!cluster.ok()) return report_failure(context, "user import", cluster.status());
-    return UserImport(context, arguments, std::move(*import)).run(cluster->nodes);
+    return UserImport(context, arguments, std::move(*import)).run();
 }
 
 }  // namespace sedge::cli

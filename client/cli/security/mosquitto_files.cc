@@ -7,7 +7,9 @@
 #include "schema/mqtt/topic_names.h"
 #include "schema/scram/verifier.h"
 #include "schema/text/ascii.h"
+#include "schema/text/base64.h"
 #include "schema/text/json_record.h"
+#include "schema/util/format.h"
 #include "schema/util/quantity.h"
 
 namespace sedge::cli::mosquitto {
@@ -44,7 +46,7 @@ Result<ScramVerifier> verifier_of_hash(std::string_view text) {
     if (!iterations || (kind == "7" && iterations == 0U) || !salt || !hash || hash->size() != kSha512Bytes)
         return refusal("the hash is malformed or cut short");
     if (*iterations > limits::kMaxImportedIterations)
-        return refusal("a hash has at most " + std::to_string(limits::kMaxImportedIterations) + " iterations");
+        return refusal(formatted("a hash has at most {} iterations", limits::kMaxImportedIterations));
     const ByteView salted = as_bytes(*hash);
     auto verifier = verifier_of_salted(Buffer(salted.begin(), salted.end()), ScramMechanism::mosquitto, as_bytes(*salt),
                                        static_cast<std::uint32_t>(*iterations));
@@ -57,7 +59,7 @@ Status add_password(Import& import, std::string_view text, std::size_t line) {
     const std::string name(trimmed(take_until(text, ":")));
     if (Status status = check_imported_name(name); !status.ok()) return status;
     if (const auto known = import.users.find(name); known != import.users.end())
-        return refusal(name + " has a password in line " + std::to_string(known->second.password_line) + " already");
+        return refusal(formatted("{} has a password in line {} already", name, known->second.password_line));
     Result<ScramVerifier> verifier = verifier_of_hash(trimmed(text));
     if (!verifier.ok()) return refusal(name + ": " + verifier.status().message);
     import.users[name] = {std::move(*verifier), line};
@@ -142,7 +144,7 @@ class AclReader {
         std::size_t line = 0;
         for (const std::string& each : file_.lines) {
             if (const Status status = parse(trimmed(each), ++line); !status.ok())
-                return refusal("line " + std::to_string(line) + " of " + file_.name + ": " + status.message);
+                return refusal(formatted("line {} of {}: {}", line, file_.name, status.message));
         }
         std::vector<std::pair<const AclLine*, std::string>> carried;
         for (const AclLine& rule : grants_) {
@@ -214,9 +216,9 @@ class AclReader {
     }
 
     void omit_for(const AclLine& rule, const AclLine& denial) {
-        omit(rule, "line " + std::to_string(denial.line) + " denies a part of it" +
-                       (denial.is_pattern() ? "" : " to " + denial.user) +
-                       ", and Sedge has no denials; grant the other parts one by one");
+        omit(rule,
+             formatted("line {} denies a part of it{}, and Sedge has no denials; grant the other parts one by one",
+                       denial.line, denial.is_pattern() ? "" : " to " + denial.user));
     }
 
     const File& file_;

@@ -42,7 +42,7 @@ std::string staging_path(const std::filesystem::path& path) { return path.string
 
 // A node that could read a key must also be able to read its successor.
 int take_access_of(const std::filesystem::path& old, const std::string& path) {
-    struct stat facts {};
+    struct stat facts{};
     if (::stat(old.c_str(), &facts) != 0) return 0;
     return ::chown(path.c_str(), facts.st_uid, facts.st_gid) == 0 && ::chmod(path.c_str(), facts.st_mode & 0777) == 0
                ? 0

@@ -6,6 +6,7 @@
 #include <system_error>
 
 #include "client/cli/input/line_reader.h"
+#include "schema/util/format.h"
 #include "schema/util/utf8.h"
 
 namespace sedge::cli {
@@ -13,15 +14,13 @@ namespace {
 
 Status unusable_password(const std::string& cause) { return {ErrorCode::bad_request, "the password " + cause}; }
 
-Status password_too_long() {
-    return unusable_password("is longer than " + std::to_string(kMaxPasswordBytes) + " bytes");
-}
+Status password_too_long() { return unusable_password(formatted("is longer than {} bytes", kMaxPasswordBytes)); }
 
 Result<std::string> checked_password(std::string password) {
     if (password.empty()) return unusable_password("is empty; --password-stdin reads it from standard input");
     if (password.size() > kMaxPasswordBytes) return password_too_long();
     if (!is_utf8(as_bytes(password)) || password.find('\0') != std::string::npos) {
-        return unusable_password("is not UTF-8 text");
+        return unusable_password(not_utf8(false));
     }
     return password;
 }
@@ -44,6 +43,7 @@ Result<std::string> read_password_line(int fd) {
         if (!line.empty() && !password.empty()) return unusable_password("has more than one line");
         password += line;
     }
+    if (reader.is_utf16()) return unusable_password(not_utf8(true));
     if (reader.error() != 0) {
         return unusable_password("cannot be read: " + std::generic_category().message(reader.error()));
     }

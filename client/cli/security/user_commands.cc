@@ -12,6 +12,7 @@
 #include "client/cli/security/password.h"
 #include "client/net/key_file.h"
 #include "schema/text/iso_time.h"
+#include "schema/util/format.h"
 #include "schema/util/printable.h"
 #include "schema/util/quantity.h"
 #include "schema/util/shell_word.h"
@@ -32,9 +33,9 @@ Result<std::string> public_key_in(const std::string& argument) {
     const bool is_path = text.ends_with(".key") || text.ends_with(".key_secret");
     if (!is_path && key_from_z85(text)) return std::string(text);
     if (is_path) return Status{ErrorCode::bad_request, "--public-key: there is no file " + argument};
-    return Status{ErrorCode::bad_request, "--public-key is neither a key file nor a key: it has " +
-                                              std::to_string(text.size()) +
-                                              " characters, and a key has 40 of Z85. Put a key in single quotes"};
+    return Status{ErrorCode::bad_request, formatted("--public-key is neither a key file nor a key: it has {} "
+                                                    "characters, and a key has 40 of Z85. Put a key in single quotes",
+                                                    text.size())};
 }
 
 // All but the key that --out makes.

@@ -12,7 +12,7 @@ namespace sedge::cli {
 class UserForecast {
   public:
     UserForecast() = default;
-    UserForecast(const std::vector<NodeInfo>& nodes, const std::vector<UserInfo>& users);
+    explicit UserForecast(const std::vector<UserInfo>& users);
 
     Status add(const AddUserRequest& request);
     Status add(const AddPermissionRequest& request);
@@ -20,7 +20,6 @@ class UserForecast {
     bool may_fill_space() const;
 
   private:
-    bool has_old_node_ = false;
     std::map<std::string, std::size_t, std::less<>> permissions_;  // of each user
 };
 

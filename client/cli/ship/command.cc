@@ -13,6 +13,7 @@
 #include "client/cli/ship/ship_loop.h"
 #include "client/cli/ship/state_file.h"
 #include "client/cli/stop_signal.h"
+#include "schema/util/format.h"
 #include "schema/util/utf8.h"
 
 namespace sedge::cli::ship {
@@ -30,11 +31,10 @@ constexpr const char* kShipNotes =
 std::string check_arguments(const ShipArguments& arguments, const std::set<std::string>& paths) {
     if (arguments.delimiter.empty()) return "-D needs a delimiter, for example -D '\\r\\n'";
     const std::size_t most_headers = limits::kMaxRecordHeaders - (std::ranges::any_of(paths, is_pattern) ? 2 : 1);
-    if (arguments.headers.size() > most_headers)
-        return "at most " + std::to_string(most_headers) + " headers can be added";
+    if (arguments.headers.size() > most_headers) return formatted("at most {} headers can be added", most_headers);
     for (const std::string& header : arguments.headers)
         if (!parse_pair(header) || !is_utf8(as_bytes(header))) return "'" + header + "' is not name=value in UTF-8";
-    if (paths.size() > kMaxPaths) return "one `sedge ship` follows at most " + std::to_string(kMaxPaths) + " files";
+    if (paths.size() > kMaxPaths) return formatted("one `sedge ship` follows at most {} files", kMaxPaths);
     for (const std::string& file : arguments.files)
         if (file.empty() || file == "-") return "name a file; standard input goes to `sedge produce`";
     if (std::string wrong = check_paths(paths, full_path(arguments.state)); !wrong.empty()) return wrong;

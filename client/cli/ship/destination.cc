@@ -1,7 +1,5 @@
 #include "client/cli/ship/destination.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "client/cli/clocks.h"
@@ -11,6 +9,7 @@
 #include "schema/topics/shipped_source.h"
 #include "schema/topics/topic_cleanup.h"
 #include "schema/topics/topic_settings.h"
+#include "schema/util/format.h"
 
 namespace sedge::cli::ship {
 namespace {
@@ -25,15 +24,14 @@ constexpr std::chrono::milliseconds kWaitSlice{100};
 // Stands where a link names its mesh.
 std::string source_id(const Track& track) {
     std::string id(kShippedSourcePrefix);
-    for (const std::uint8_t byte : std::span(track.id.bytes).first(8)) id += fmt::format("{:02x}", byte);
+    for (const std::uint8_t byte : std::span(track.id.bytes).first(8)) id += formatted("{:02x}", byte);
     return id;
 }
 
 // Stands where a link names its topic.
 std::string source_name(const Track& track) {
     std::string name(excerpt(std::string_view(track.path).substr(track.path.rfind('/') + 1)));
-    std::ranges::replace_if(
-        name, [](char each) { return each == '*' || each == '?'; }, '_');
+    std::ranges::replace_if(name, [](char each) { return each == '*' || each == '?'; }, '_');
     return check_topic_name(name).ok() ? name : "file";
 }
 

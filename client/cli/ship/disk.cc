@@ -8,7 +8,8 @@
 
 #include <filesystem>
 
-#include "client/cli/descriptor.h"
+#include "client/cli/files.h"
+#include "schema/util/unique_fd.h"
 
 namespace sedge::cli::ship {
 namespace {
@@ -83,7 +84,7 @@ class DiskFile final : public OpenFile {
 
   private:
     const std::string path_;
-    const Descriptor fd_;
+    const UniqueFd fd_;
 };
 
 }  // namespace

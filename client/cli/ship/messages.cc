@@ -4,6 +4,7 @@
 #include "client/cli/output/complaint.h"
 #include "client/cli/output/output.h"
 #include "schema/text/json_views.h"
+#include "schema/util/format.h"
 
 namespace sedge::cli::ship {
 namespace {
@@ -71,7 +72,7 @@ void Messages::report(const std::string& path, const Loss& loss) {
         complain(path +
                  " was rewritten, and not all of its old lines can be told from new ones: some may be stored twice");
     if (loss.bytes == 0 && !loss.may_be_more) return;
-    const std::string amount = (loss.may_be_more ? "at least " : "") + std::to_string(loss.bytes) + " bytes of lines";
+    const std::string amount = formatted("{}{} bytes of lines", loss.may_be_more ? "at least " : "", loss.bytes);
     const std::string advice =
         loss.foreign_archive.empty()
             ? "keep more rotated files readable beside it, as NAME.1 or NAME-DATE"
@@ -91,8 +92,8 @@ void Messages::summarize(const Shipper& shipper) const {
                                     {"waiting_bytes", waiting ? json_views::Json(*waiting) : json_views::Json()}}));
         return;
     }
-    complain(shipper.path() + ": " + std::to_string(shipper.records()) + " records acknowledged" +
-             (waiting > 0U ? "; " + std::to_string(*waiting) + " bytes wait for a line end or the next start" : ""));
+    complain(formatted("{}: {} records acknowledged{}", shipper.path(), shipper.records(),
+                       waiting > 0U ? formatted("; {} bytes wait for a line end or the next start", *waiting) : ""));
 }
 
 }  // namespace sedge::cli::ship

@@ -8,6 +8,8 @@
 #include <cstdio>
 #include <filesystem>
 
+#include "schema/util/unique_fd.h"
+
 namespace sedge::cli::ship {
 namespace {
 
@@ -32,7 +34,7 @@ Result<State> StateFile::open(const std::string& path, const std::string& topic)
                                     : file_error("lock", lock_path);
     // A killed process may have left its swap unsynced, and then the spare is the state after a power cut.
     if (Status status = sync_folder(); !status.ok()) return status;
-    const Descriptor file(::open(path_.c_str(), O_RDONLY | O_CLOEXEC));
+    const UniqueFd file(::open(path_.c_str(), O_RDONLY | O_CLOEXEC));
     if (!file.is_open() && errno == ENOENT) return State{topic};
     if (!file.is_open() || ::fstat(file.get(), &facts) != 0) return file_error("open", path);
     Buffer bytes(static_cast<std::size_t>(std::min<off_t>(facts.st_size, kMaxStateBytes)));
@@ -47,7 +49,7 @@ Result<State> StateFile::open(const std::string& path, const std::string& topic)
 
 Status StateFile::sync_folder() {
     const std::string path = std::filesystem::path(path_).parent_path();
-    const Descriptor folder(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    const UniqueFd folder(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     is_folder_synced_ = folder.is_open() && ::fsync(folder.get()) == 0;
     return is_folder_synced_ ? Status{} : file_error("sync", path);
 }
@@ -56,10 +58,10 @@ Status StateFile::sync_folder() {
 Status StateFile::replace_with(ByteView bytes) {
     if (Status status = is_folder_synced_ ? Status{} : sync_folder(); !status.ok()) return status;
     const std::string spare_path = path_ + ".spare";
-    const Descriptor spare(::open(spare_path.c_str(), O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, kStateMode));
+    const UniqueFd spare(::open(spare_path.c_str(), O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, kStateMode));
     if (!spare.is_open()) return file_error("open", spare_path);
     (void)::fallocate(spare.get(), 0, 0, static_cast<off_t>(bytes.size() + kStateReserveBytes));
-    if (!spare.overwrite(as_text(bytes)) || ::fsync(spare.get()) != 0) return file_error("write", spare_path);
+    if (!overwrite(spare, as_text(bytes)) || ::fsync(spare.get()) != 0) return file_error("write", spare_path);
     if (::renameat2(AT_FDCWD, spare_path.c_str(), AT_FDCWD, path_.c_str(), RENAME_EXCHANGE) != 0 &&
         std::rename(spare_path.c_str(), path_.c_str()) != 0)
         return file_error("replace", path_);

@@ -1,8 +1,9 @@
 // The state of `sedge ship` on disk. STATE.lock and STATE.spare lie beside it.
 #pragma once
 
-#include "client/cli/descriptor.h"
+#include "client/cli/files.h"
 #include "client/cli/ship/engine/state_store.h"
+#include "schema/util/unique_fd.h"
 
 namespace sedge::cli::ship {
 
@@ -17,7 +18,7 @@ class StateFile {
     Status sync_folder();
 
     std::string path_;
-    Descriptor lock_;
+    UniqueFd lock_;
     bool is_folder_synced_ = false;
 };
 

@@ -9,6 +9,8 @@
 #include "client/cli/output/complaint.h"
 #include "client/cli/output/output.h"
 #include "schema/text/json_views.h"
+#include "schema/util/format.h"
+#include "schema/util/join.h"
 #include "schema/util/printable.h"
 
 namespace sedge::cli {
@@ -24,8 +26,8 @@ std::string transaction_partitions_text(const TransactionInfo& info) {
     std::vector<std::string> names;
     for (const auto& [topic, partition] : info.partitions) {
         if (names.size() == kMostNamed)
-            return join(names) + " and " + std::to_string(info.partitions.size() - kMostNamed) + " more";
-        names.push_back(topic + "/" + std::to_string(partition.value));
+            return formatted("{} and {} more", join(names), info.partitions.size() - kMostNamed);
+        names.push_back(formatted("{}/{}", topic, partition.value));
     }
     return names.empty() ? "-" : join(names);
 }

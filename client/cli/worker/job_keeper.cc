@@ -15,6 +15,8 @@
 #include <cstdlib>
 #include <initializer_list>
 
+#include "schema/util/unique_fd.h"
+
 namespace sedge::cli {
 namespace {
 
@@ -148,10 +150,10 @@ Status JobKeeper::start(std::vector<std::string> words, std::vector<std::string>
     std::array<int, 2> ends{};
     if (pipe2(ends.data(), O_CLOEXEC) != 0) return file_error("create", "a pipe");
     errors_.reset(ends[0]);
-    const Descriptor jobs_errors(ends[1]);
+    const UniqueFd jobs_errors(ends[1]);
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) return file_error("create", "a socket");
     line_.reset(ends[0]);
-    const Descriptor keepers_line(ends[1]);
+    const UniqueFd keepers_line(ends[1]);
     std::vector<std::string> relay{"sh", "-c", kErrorRelay};
     const std::array streams{input_fd, output_fd, jobs_errors.get()};
     const KeeperPlan plan{c_strings(words), c_strings(variables), c_strings(relay), streams, errors_.get(), ends[1]};

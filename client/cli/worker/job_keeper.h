@@ -10,7 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "client/cli/descriptor.h"
+#include "client/cli/files.h"
+#include "schema/util/unique_fd.h"
 
 namespace sedge::cli {
 
@@ -27,7 +28,7 @@ class JobKeeper {
     void kill_job() const;
 
     // The job's standard error.
-    Descriptor& errors() { return errors_; }
+    UniqueFd& errors() { return errors_; }
     // Becomes readable when the job has ended.
     int end_fd() const { return line_.get(); }
     // Waits for the end, and returns the status as waitpid() does.
@@ -35,7 +36,7 @@ class JobKeeper {
 
   private:
     pid_t keeper_ = -1;
-    Descriptor line_, errors_;
+    UniqueFd line_, errors_;
 };
 
 }  // namespace sedge::cli

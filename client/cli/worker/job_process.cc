@@ -8,12 +8,13 @@
 #include <array>
 #include <cstdio>
 
-#include "client/cli/descriptor.h"
+#include "client/cli/files.h"
 #include "client/cli/stop_signal.h"
 #include "client/cli/worker/job_keeper.h"
 #include "schema/text/ascii.h"
+#include "schema/text/base64.h"
 #include "schema/text/json_views.h"
-#include "schema/util/base64.h"
+#include "schema/util/unique_fd.h"
 
 namespace sedge::cli {
 namespace {
@@ -46,7 +47,7 @@ std::vector<std::string> job_environment(const ConsumerRecord& record, std::uint
     return variables;
 }
 
-void relay_errors(Descriptor& errors, std::string& tail) {
+void relay_errors(UniqueFd& errors, std::string& tail) {
     pollfd item{errors.get(), POLLIN, 0};
     if (poll(&item, 1, 0) <= 0) return;
     std::string text(kJobPipeBytes, '\0');
@@ -81,8 +82,8 @@ Status await_job(JobKeeper& keeper) {
 Status run_shell(std::vector<std::string> words, std::vector<std::string> variables, std::string_view input_text,
                  int output_fd) {
     // Unlike a pipe, a file in memory never blocks the worker, and is whole even if the worker dies.
-    const Descriptor input(memfd_create("record", MFD_CLOEXEC));
-    if (!input.is_open() || !input.overwrite(input_text)) return file_error("prepare", "the job's input");
+    const UniqueFd input(memfd_create("record", MFD_CLOEXEC));
+    if (!input.is_open() || !overwrite(input, input_text)) return file_error("prepare", "the job's input");
     JobKeeper keeper;
     const Status started = keeper.start(std::move(words), std::move(variables), input.get(), output_fd);
     return started.ok() ? await_job(keeper) : started;

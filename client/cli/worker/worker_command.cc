@@ -14,6 +14,8 @@
 #include "client/cli/worker/job_process.h"
 #include "client/group_worker.h"
 #include "schema/text/json_views.h"
+#include "schema/util/format.h"
+#include "schema/util/join.h"
 #include "schema/util/quantity.h"
 
 namespace sedge::cli {
@@ -128,17 +130,16 @@ class WorkerRun {
                                         {"attempts", report.attempts},
                                         {"error", json_views::or_null(report.error)}}));
         } else if (!is_done) {
-            complain(std::string(record.topic) + " partition " + std::to_string(record.partition.value) + " offset " +
-                     std::to_string(record.offset.value) + ", attempt " + std::to_string(report.attempts) + ": " +
-                     report.error + (is_retried ? "; trying again" : "; stored in " + *arguments_.dead_letter));
+            complain(formatted("{} partition {} offset {}, attempt {}: {}{}", record.topic, record.partition.value,
+                               record.offset.value, report.attempts, report.error,
+                               is_retried ? "; trying again" : "; stored in " + *arguments_.dead_letter));
         }
     }
 
     void on_problem(const ConsumerProblem& problem) {
         code_ = kLeftUndone;
-        complain(problem.topic + " partition " + std::to_string(problem.partition.value) + ": going on at offset " +
-                 std::to_string(problem.to.value) + " instead of " + std::to_string(problem.from.value) + ": " +
-                 problem.status.message);
+        complain(formatted("{} partition {}: going on at offset {} instead of {}: {}", problem.topic,
+                           problem.partition.value, problem.to.value, problem.from.value, problem.status.message));
     }
 
     int conclude(const Status& status) {

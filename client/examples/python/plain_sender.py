@@ -6,12 +6,13 @@ import sys
 import zmq
 
 TIMEOUT_MS = 10_000
+context = zmq.Context()
 
 
 def store(frames: list[bytes], addresses: list[str]) -> bytes:
     """Tries the nodes in turn until one replies. A socket that has timed out is not used again."""
     for address in itertools.cycle(addresses):
-        with zmq.Context.instance().socket(zmq.REQ) as socket:
+        with context.socket(zmq.REQ) as socket:
             socket.linger = 0
             socket.connect(address)
             socket.send_multipart(frames)

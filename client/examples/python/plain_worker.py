@@ -4,7 +4,7 @@ import sys
 
 import zmq
 
-socket = zmq.Context.instance().socket(zmq.REP)
+socket = zmq.Context().socket(zmq.REP)
 for address in sys.argv[1:]:
     socket.connect(address)
 while True:

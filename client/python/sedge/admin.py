@@ -5,17 +5,14 @@ from __future__ import annotations
 import functools
 import math
 from collections.abc import Callable, Coroutine
-from typing import Any, Concatenate, ParamSpec, TypeVar, cast
+from typing import Any, Concatenate, cast
 
 from ._admin.base import AdminBase
 from ._admin.operations import AdminOperations
 from ._runtime.waiting import BlockingWaiter, run_blocking
 
-P = ParamSpec("P")
-T = TypeVar("T")
 
-
-def _blocking(
+def _blocking[**P, T](
     operation: Callable[Concatenate[AdminOperations, P], Coroutine[Any, Any, T]],
 ) -> Callable[Concatenate[Admin, P], T]:
     """The blocking form of an operation, with the same signature and documentation."""

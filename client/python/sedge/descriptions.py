@@ -231,8 +231,6 @@ class LinkTopic:
     gap_records: int
     stall: LinkStall | None
     sent: dict[int, int]
-    may_diverge: bool = False
-    """The topic is compacted and copied both ways, but the far mesh is too old to settle concurrent writes."""
 
 
 @dataclass(frozen=True)

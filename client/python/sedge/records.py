@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from datetime import datetime
-from typing import Any, Literal, NamedTuple, TypeVar
+from typing import Any, Literal, NamedTuple
 
 Start = Literal["beginning", "end"] | int | datetime
 """A place in a partition. An int is an offset or, if negative, that many records before the end."""
@@ -20,8 +20,7 @@ class TopicPartition(NamedTuple):
         return f"partition {self.partition} of topic {self.topic!r}"
 
 
-T = TypeVar("T")
-ByPartition = Mapping[TopicPartition, T] | Mapping[tuple[str, int], T]
+type ByPartition[T] = Mapping[TopicPartition, T] | Mapping[tuple[str, int], T]
 """A dict whose keys are (topic, partition) pairs."""
 
 

@@ -2,7 +2,7 @@
 // group.
 //
 // The client's node knows the user, and the coordinator the member. The node therefore stamps the request with a hash
-// of the user's name, which the coordinator stores with a new member and compares later. Both need feature level 3.
+// of the user's name, which the coordinator stores with a new member and compares later.
 // A cursor of copies belongs to its user in the same way (node/core/requests/produce/copy_rules.h).
 #pragma once
 

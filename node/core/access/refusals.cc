@@ -33,9 +33,8 @@ std::string transaction_refusal(std::string_view user, bool is_user, const Need&
     if (!is_user) return text + "; only the admin may";
     std::string pattern(need.name);
     if (!check_topic_name(pattern).ok()) {
-        const auto other = std::ranges::find_if(pattern, [](char c) {
-            return !check_topic_name(std::string{'x', c}).ok();
-        });
+        const auto other =
+            std::ranges::find_if(pattern, [](char c) { return !check_topic_name(std::string{'x', c}).ok(); });
         pattern = std::string(pattern.begin(), other) + "*";
     }
     text.append("; the admin can allow it with `sedge acl allow ")

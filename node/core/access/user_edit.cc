@@ -4,6 +4,7 @@
 
 #include "node/core/access/user_directory.h"
 #include "schema/limits.h"
+#include "schema/util/format.h"
 #include "schema/z85.h"
 
 namespace sedge::node {
@@ -93,9 +94,10 @@ Result<std::optional<User>> with_permission(User user, const UserEdit& edit) {
     const auto place = std::ranges::lower_bound(user.permissions, edit.permission);
     if (place != user.permissions.end() && *place == edit.permission) return std::optional(std::move(user));
     if (user.permissions.size() >= limits::kMaxPermissionsPerUser) {
-        return Status{ErrorCode::invalid_config,
-                      "a user has at most " + std::to_string(limits::kMaxPermissionsPerUser) +
-                          " permissions; replace some of them by a prefix, such as 'plant.*'"};
+        return Status{
+            ErrorCode::invalid_config,
+            formatted("a user has at most {} permissions; replace some of them by a prefix, such as 'plant.*'",
+                      limits::kMaxPermissionsPerUser)};
     }
     user.permissions.insert(place, edit.permission);
     return std::optional(std::move(user));

@@ -1,5 +1,5 @@
 // Which registers of users a round of forgetting keeps (consensus/forgetting.h): those of the users that exist, and the
-// claims of their present keys. Such rounds need feature level 3.
+// claims of their present keys.
 #pragma once
 
 #include <cstddef>

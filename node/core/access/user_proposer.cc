@@ -37,10 +37,6 @@ void UserProposer::propose(Now now, const ConnectionId& from, std::uint64_t corr
 }
 
 void UserProposer::start_next(Now now, const std::string& user) {
-    if (cluster_.feature_level() < kFeatureLevel2) {
-        awaits_feature_level_ = true;
-        return;
-    }
     const auto next = std::ranges::find_if(proposals_, [&](const Handle& each) { return each->edit.user == user; });
     if (next == proposals_.end() || std::exchange((*next)->is_started, true)) return;
     if ((*next)->edit.leaves_user_alone()) return revoke(now, *next);
@@ -180,13 +176,10 @@ void UserProposer::on_tick(Now now) {
                       "a majority of the voters does not answer (see: sedge cluster health); the user may still be "
                       "changed"});
     }
-    if (cluster_.feature_level() < kFeatureLevel2 || !std::exchange(awaits_feature_level_, false)) return;
-    for (const Handle& each : proposals_) start_next(now, each->edit.user);
 }
 
 std::uint64_t UserProposer::next_tick_ms() const {
-    if (proposals_.empty()) return UINT64_MAX;
-    return awaits_feature_level_ && cluster_.feature_level() >= kFeatureLevel2 ? 0 : proposals_.front()->deadline_ms;
+    return proposals_.empty() ? UINT64_MAX : proposals_.front()->deadline_ms;
 }
 
 std::size_t UserProposer::being_added() const {

@@ -33,7 +33,7 @@ class UserProposer final : public Part {
     UserProposer(const BrokerOptions& options, Responder& responder, WriteQueue& writes, Cluster& cluster,
                  AccessLog& log);
 
-    // Proposals for one user run in the order of their arrival. All wait until the mesh has agreed on feature level 2.
+    // Proposals for one user run in the order of their arrival.
     void propose(Now now, const ConnectionId& from, std::uint64_t correlation_id, UserEdit edit);
     // Cancels the proposals that are overdue.
     void on_tick(Now now) override;
@@ -77,7 +77,6 @@ class UserProposer final : public Part {
     AccessLog& log_;
     Random random_;
     std::deque<Handle> proposals_;  // oldest first
-    bool awaits_feature_level_ = false;
 };
 
 }  // namespace sedge::node

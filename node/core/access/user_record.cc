@@ -27,7 +27,7 @@ void write_stored_user(MsgpackWriter& writer, const User& user) {
     codec::write_value(writer, user.quota);
     writer.array(static_cast<std::uint32_t>(user.permissions.size()));
     for (const Permission& permission : user.permissions) {
-        writer.array(kPermissionElements + (permission.key.empty() ? 0 : 1));  // a key needs feature level 3
+        writer.array(kPermissionElements + (permission.key.empty() ? 0 : 1));
         writer.str(to_string(permission.operation));
         writer.str(to_string(permission.resource));
         writer.str(permission.pattern);

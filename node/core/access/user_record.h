@@ -1,5 +1,5 @@
 // The registers that store users (docs/design/storage.md): one for each user name, and one for each key that a user has
-// had. Both need feature level 2. The mesh forgets those of removed users and old keys; see user_forgetting.h.
+// had. The mesh forgets those of removed users and old keys; see user_forgetting.h.
 #pragma once
 
 #include <cstdint>

@@ -8,6 +8,7 @@
 #include "node/core/base/errors.h"
 #include "node/core/base/mesh_limits.h"
 #include "schema/limits.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 namespace {
@@ -66,54 +67,28 @@ void UserService::on_edit(Now now, const ConnectionId& from, std::uint64_t corre
             {ErrorCode::invalid_config, "this is the key of the mesh or of its admin; a user needs a key of its own"});
     }
     Status status = check_mesh(now);
-    if (status.ok() && edit->user.find(':') != std::string::npos)
-        status = cluster_.check_level_3("store a user name with ':'");
-    if (status.ok() && edit->kind == UserEdit::Kind::add_permission &&
-        (edit->user == kEveryUser || !edit->permission.key.empty()))
-        status = cluster_.check_level_3("store a permission for keys or for every user");
-    if (status.ok() && edit->kind == UserEdit::Kind::alter && edit->user == kEveryUser)
-        status = cluster_.check_level(kFeatureLevel4, "keep to quotas for every user");
-    if (status.ok() && edit->password &&
-        std::ranges::count(*edit->password, ScramMechanism::mosquitto, &ScramVerifier::mechanism) != 0)
-        status = cluster_.check_level_3("store an imported password");
     if (status.ok()) status = check_capacity(now, *edit);
-    if (status.ok()) status = time_revocation(now, *edit);
     if (!status.ok()) return responder_.reject(from, correlation_id, std::move(status));
+    time_revocation(now, *edit);
     proposer_.propose(now, from, correlation_id, std::move(edit).value());
 }
 
 Status UserService::check_mesh(Now now) const {
-    if (cluster_.feature_level() < kFeatureLevel2) {
-        for (const Member& each : cluster_.members()) {
-            // The facts of a member that this node has only heard of are still empty.
-            if (each.facts.version.empty() || feature_level_of(each) >= kFeatureLevel2) continue;
-            if (cluster_.is_replaced_by_namesake(each.id)) continue;
-            return {ErrorCode::invalid_config,
-                    "node '" + each.facts.name + "' is too old to store users; upgrade all nodes first"};
-        }
-    }
     if (cluster_.has_majority(now)) return {};
     return {ErrorCode::unconfirmed, "nothing was changed: " + voters_.advice_without_majority()};
 }
 
-// A node of release 0.2 would go on accepting the certificates, so only an upgraded mesh confirms a revocation. A
-// removal voids them for the nodes that understand it.
-Status UserService::time_revocation(Now now, UserEdit& edit) const {
+// A removal also voids the user's certificates.
+void UserService::time_revocation(Now now, UserEdit& edit) const {
     const auto takes_certificates = [](const Member& each) { return !label_of(each, kClientCaLabel).empty(); };
     if (edit.kind == UserEdit::Kind::remove && edit.user != kEveryUser &&
         std::ranges::any_of(cluster_.members(), takes_certificates))
         edit.revokes_until_ms = now.wall_ms;
-    if (edit.kind != UserEdit::Kind::revoke) return {};
-    if (std::max(cluster_.feature_level(), lowest_feature_level(cluster_.members())) < kFeatureLevel3) {
-        return {ErrorCode::invalid_config,
-                "a node of the mesh is too old to revoke certificates; upgrade all nodes first, or remove the user"};
-    }
-    if (edit.is_restored) return {};
+    if (edit.kind != UserEdit::Kind::revoke || edit.is_restored) return;
     // Two clocks that agree are taken to be right.
     edit.corrects_future =
         std::max(edit.revokes_until_ms, now.wall_ms) - std::min(edit.revokes_until_ms, now.wall_ms) < kAgreeingClocksMs;
     edit.revokes_until_ms = std::max(edit.revokes_until_ms, now.wall_ms);
-    return {};
 }
 
 // No limit stops a change that only takes access away. A new key or password may replace a stolen one, so it has some
@@ -132,12 +107,11 @@ Status UserService::check_capacity(Now now, const UserEdit& edit) {
         if (!sets_secret || !cluster_.registers().is_full(most_bytes + most_bytes / kSecretsReserveShare)) return {};
         return reject_at(LimitId::registers,
                          "the space for users and topics is full; the user can still be removed, or lose its key or "
-                         "password. The mesh forgets old keys by itself once all nodes run release 0.3; otherwise "
+                         "password. The mesh forgets old keys by itself; otherwise "
                          "start the nodes with larger segments (--segment-bytes)");
     }
     if (adds_user && users_.count() + proposer_.being_added() >= limits::kMaxUsers) {
-        return reject_at(LimitId::users,
-                         "a mesh has at most " + std::to_string(limits::kMaxUsers) + " users; remove one first");
+        return reject_at(LimitId::users, formatted("a mesh has at most {} users; remove one first", limits::kMaxUsers));
     }
     if (cluster_.registers().is_full(most_bytes)) {
         return reject_at(
@@ -221,11 +195,6 @@ ListUsersResponse UserService::page_for(const ListUsersRequest& request) const {
         add_to_list(page, next->first, next->second, request);
     }
     page.more = next != users_.all().end();
-    const auto is_newer = [](const UserInfo& user) {
-        return user.name == kEveryUser || !std::ranges::all_of(user.permissions, &std::string::empty, &Permission::key);
-    };
-    page.needs_release_0_3 =
-        request.with_passwords && (!users_.revocations().empty() || std::ranges::any_of(page.users, is_newer));
     return page;
 }
 

@@ -28,7 +28,7 @@ class UserService {
 
   private:
     Status check_mesh(Now now) const;
-    Status time_revocation(Now now, UserEdit& edit) const;
+    void time_revocation(Now now, UserEdit& edit) const;
     Status check_capacity(Now now, const UserEdit& edit);
     // Calls `respond` unless the request asks the voters, and they do not give that id to the name. Without an id they
     // must know no such user.

@@ -58,7 +58,7 @@ void BalanceService::on_request(Now now, const ConnectionId& from, std::uint64_t
 }
 
 void BalanceService::admit(Now now, const ConnectionId& from, std::uint64_t correlation_id, Order order) {
-    if (Status status = check_mesh(now, order); !status.ok())
+    if (Status status = check_mesh(now); !status.ok())
         return responder_.reject(from, correlation_id, std::move(status));
     if (pending_.size() >= kMaxRequests || !responder_.accounts().begin_wait(from)) {
         return responder_.reject(from, correlation_id,
@@ -68,31 +68,12 @@ void BalanceService::admit(Now now, const ConnectionId& from, std::uint64_t corr
     begin(now, pending_.back());
 }
 
-Status BalanceService::check_mesh(Now now, const Order& order) const {
+Status BalanceService::check_mesh(Now now) const {
     if (!cluster_.has_majority(now))
         return {ErrorCode::unconfirmed, "nothing was changed: " + voters_.advice_without_majority()};
     if (!lifecycle_.knows_all_topics())
         return {ErrorCode::not_leader, node_name(options_) + " may not know all topics yet; try again"};
-    return check_feature_level(order);
-}
-
-// A stopped node of release 0.1 holds the level back, so its removal must be possible below the level. Every node that
-// runs understands the register then, and the moves wait for the level.
-Status BalanceService::check_feature_level(const Order& order) const {
-    if (cluster_.feature_level() >= kFeatureLevel2) return {};
-    std::vector<std::string> old_nodes;
-    bool is_any_running = false;
-    for (const Member& each : cluster_.members()) {
-        if (feature_level_of(each) >= kFeatureLevel2 || cluster_.is_replaced_by_namesake(each.id)) continue;
-        old_nodes.push_back(each.facts.name);
-        is_any_running = is_any_running || each.is_living();
-    }
-    if (old_nodes.empty()) return {ErrorCode::busy, "the mesh is about to reach feature level 2; try again"};
-    const bool is_about_old_node = std::ranges::count(old_nodes, order.node) > 0;
-    if (!is_any_running && is_about_old_node && order.action != Action::drain) return {};
-    return {ErrorCode::invalid_config,
-            "moving replicas needs feature level 2: upgrade sedged on " + listed(old_nodes) +
-                " first. A node that is gone for good can be removed: sedge node remove NAME"};
+    return {};
 }
 
 // --- The steps of a request ---
@@ -185,8 +166,7 @@ Retirements BalanceService::retirements_after(const Order& order) const {
 }
 
 void BalanceService::start_moves(Now now, Pending& request, std::vector<PlannedMove> moves) {
-    if (request.order.is_dry_run || cluster_.feature_level() < kFeatureLevel2)
-        return finish(request, describe_moves(moves, request.order.is_dry_run));
+    if (request.order.is_dry_run) return finish(request, describe_moves(moves, request.order.is_dry_run));
     starter_.start(now, std::move(moves), request.is_over, [this, &request](Now, MoveStarter::Outcome outcome) {
         if (!outcome.failure.ok()) return finish(request, std::move(outcome.failure));
         finish(request, describe_moves(outcome.started, false));

@@ -50,8 +50,7 @@ class BalanceService {
     };
 
     void admit(Now now, const ConnectionId& from, std::uint64_t correlation_id, Order order);
-    Status check_mesh(Now now, const Order& order) const;
-    Status check_feature_level(const Order& order) const;
+    Status check_mesh(Now now) const;
     void begin(Now now, Pending& request);
     void survey(Now now, Pending& request);
     void rebalance_mesh(Now now, Pending& request, const LoadSurvey::Findings& findings);

@@ -87,7 +87,7 @@ std::optional<PlannedMove> CopyGrowth::plan(const MeshSizes& sizes) {
 }
 
 void CopyGrowth::add_problems(std::vector<HealthProblem>& all) const {
-    if (cluster_.is_alone() || cluster_.feature_level() < kFeatureLevel2) return;
+    if (cluster_.is_alone()) return;
     const State now = state();
     if (now.topics.empty()) return;
     if (!lacks_space_ || now.due.empty()) {

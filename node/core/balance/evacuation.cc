@@ -6,6 +6,7 @@
 #include "node/core/log/topic/placement.h"
 #include "node/core/log/topic/topic_defaults.h"
 #include "node/core/planning/eligible_nodes.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 
@@ -201,13 +202,15 @@ std::string EvacuationPlanner::Run::no_place_text(const Topic& topic, std::size_
         std::string settings = has_automatic_replicas(topic.description) ? "" : " replicas=" + remaining;
         if (remaining_nodes_ < topic.description.config.required_replicas() || settings.empty())
             settings += " min_insync=" + remaining;
-        return "topic '" + name + "' has " + std::to_string(part.replicas.size()) + " replicas, and only " + remaining +
-               (remaining_nodes_ == 1 ? " node" : " nodes") +
-               " would remain to hold them: add a node, or run `sedge topic alter " + name + settings + "`";
+        return formatted(
+            "topic '{}' has {} replicas, and only {}{} would remain to hold them: add a node, or run `sedge topic "
+            "alter {}{}`",
+            name, part.replicas.size(), remaining, remaining_nodes_ == 1 ? " node" : " nodes", name, settings);
     }
-    return "no other node can take " + partition_name(topic, part.id.partition) + " (" + std::to_string(part.bytes) +
-           " bytes), because those without a replica of it are not running or lack the space: start or add a node, or "
-           "free disk space";
+    return formatted(
+        "no other node can take {} ({} bytes), because those without a replica of it are not running or lack the "
+        "space: start or add a node, or free disk space",
+        partition_name(topic, part.id.partition), part.bytes);
 }
 
 bool EvacuationPlanner::Run::is_running(std::string_view node) const {

@@ -1,5 +1,4 @@
 // The question that a node asks its peers before it plans moves or ends a retirement, and their reports.
-// Feature level 2.
 #pragma once
 
 #include <cstddef>

@@ -49,7 +49,6 @@ void LoadSurvey::begin(Now now, bool wants_sizes, std::shared_ptr<const bool> is
 }
 
 std::vector<NodeId> LoadSurvey::awaited(const Pending& survey) const {
-    if (cluster_.feature_level() < kFeatureLevel2) return {};
     std::vector<NodeId> peers = cluster_.living_peers();
     std::erase_if(peers, [&survey](NodeId peer) { return survey.reports.contains(peer); });
     return peers;

@@ -35,7 +35,7 @@ class LoadSurvey {
                const Cluster& cluster, PeerSender& peers, const TopicProposer& topics,
                const RetirementKeeper& retirements, const MoveStarter& starter);
 
-    // `then` runs in a later on_tick(), unless `*is_over` is true by then. Below feature level 2 no peer is asked.
+    // `then` runs in a later on_tick(), unless `*is_over` is true by then.
     void begin(Now now, bool wants_sizes, std::shared_ptr<const bool> is_over,
                std::function<void(Now, const Findings&)> then);
     // False if the message does not decode.

@@ -43,8 +43,7 @@ void Reconciler::on_tick(Now now) {
     const bool is_active = std::ranges::any_of(retirements_.value().retiring, is_under_way);
     next_ms_ = now.monotonic_ms + (is_active ? kActiveIntervalMs : kIdleIntervalMs) +
                catalogue_.partitions() / kPartitionsPerMs;
-    const bool may_act = lifecycle_.knows_all_topics() && !lifecycle_.is_shutting_down() &&
-                         cluster_.feature_level() >= kFeatureLevel2 && cluster_.has_majority(now);
+    const bool may_act = lifecycle_.knows_all_topics() && !lifecycle_.is_shutting_down() && cluster_.has_majority(now);
     if (may_act) return look_for_work(now);
     // To a node on the minority side, the majority looks dead.
     absent_since_ms_.clear();

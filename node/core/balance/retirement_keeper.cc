@@ -85,14 +85,7 @@ bool RetirementKeeper::reject_if_removed(const PeerEnvelope& envelope) {
     if (!value().is_removed(envelope.from)) return false;
     const auto sender = sender_described_in(envelope);
     if (!sender || sender->facts.peer_address.empty() || envelope.from == options_.node_id) return true;
-    if (feature_level_of(*sender) >= kFeatureLevel2) {
-        send_register(envelope.from, sender->facts.peer_address);
-    } else if (envelope.kind == PeerKind::join_request) {  // release 0.1 understands only a refusal
-        Buffer refusal;
-        encode_join_answer({removed_text(sender->facts.name), {}, {}}, refusal);
-        peers_.send_to_address(envelope.from, sender->facts.peer_address,
-                               peers_.envelope(envelope.from, PeerKind::join_answer, refusal));
-    }
+    send_register(envelope.from, sender->facts.peer_address);
     return true;
 }
 

@@ -131,7 +131,6 @@ struct Effects {
     std::vector<SendPeer> peer_sends;
     std::vector<StreamEffect> stream;  // in order
     std::vector<Remark> remarks;
-    std::uint32_t feature_level = 0;  // the mesh's, at the end of this iteration; see feature_level.h
     AgeClock age_clock{};             // likewise
 
     bool empty() const {

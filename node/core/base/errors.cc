@@ -1,6 +1,7 @@
 #include "node/core/base/errors.h"
 
 #include "schema/limits.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 
@@ -16,8 +17,7 @@ Status no_topic(std::string_view name) {
 }
 
 Status no_partition(const std::string& topic, std::size_t partitions) {
-    return {ErrorCode::unknown_partition,
-            "topic '" + topic + "' has partitions 0 to " + std::to_string(partitions - 1)};
+    return {ErrorCode::unknown_partition, formatted("topic '{}' has partitions 0 to {}", topic, partitions - 1)};
 }
 
 Status topic_deleted() { return {ErrorCode::unknown_topic, "the topic was deleted"}; }
@@ -31,8 +31,8 @@ Status leads_no_more(const BrokerOptions& options) {
 Status disk_read_failed() { return {ErrorCode::storage_failed, "the disk did not answer; try again"}; }
 
 Status quarantined_records(Offset from, Offset end) {
-    return {ErrorCode::damaged, "the records from offset " + std::to_string(from.value) + " to " +
-                                    std::to_string(end.value - 1) + " are damaged on the disk and quarantined"};
+    return {ErrorCode::damaged, formatted("the records from offset {} to {} are damaged on the disk and quarantined",
+                                          from.value, end.value - 1)};
 }
 
 }  // namespace sedge::node

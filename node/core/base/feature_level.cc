@@ -3,17 +3,19 @@
 #include <algorithm>
 #include <charconv>
 
+#include "schema/util/format.h"
+
 namespace sedge::node {
 
 void advertise_feature_level(NodeFacts& facts, std::uint32_t level) {
-    if (level > kFirstFeatureLevel) facts.labels.emplace_back(kFeatureLevelLabel, std::to_string(level));
+    facts.labels.emplace_back(kFeatureLevelLabel, std::to_string(level));
 }
 
 std::uint32_t feature_level_of(const Member& member) {
     const std::string_view text = label_of(member, kFeatureLevelLabel);
-    std::uint32_t level = kFirstFeatureLevel;
+    std::uint32_t level = 1;
     std::from_chars(text.data(), text.data() + text.size(), level);  // leaves `level` alone if the text is no number
-    return std::max(level, kFirstFeatureLevel);
+    return level;
 }
 
 std::uint32_t lowest_feature_level(const std::vector<Member>& members) {
@@ -24,13 +26,15 @@ std::uint32_t lowest_feature_level(const std::vector<Member>& members) {
         });
         if (!is_replaced) lowest = std::min(lowest, feature_level_of(each));
     }
-    return members.empty() ? kFirstFeatureLevel : lowest;
+    return members.empty() ? kOldestFeatureLevel : std::max(lowest, kOldestFeatureLevel);
 }
 
 std::string too_old_for_mesh(const Member& member, std::uint32_t agreed) {
-    return "the mesh uses feature level " + std::to_string(agreed) + ", and node '" + member.facts.name +
-           "' is too old for that: it understands level " + std::to_string(feature_level_of(member)) +
-           ". Upgrade sedged on that node";
+    const std::uint32_t level = feature_level_of(member);
+    return formatted("the mesh uses feature level {}, and node '{}' is too old for that: it understands level {}. {}",
+                     agreed, member.facts.name, level,
+                     level < kOldestFeatureLevel ? "Stop all nodes that are older than release 0.4, and upgrade them"
+                                                 : "Upgrade sedged on that node");
 }
 
 }  // namespace sedge::node

@@ -15,15 +15,7 @@
 namespace sedge::node {
 
 // The numbers are on the wire and on disk.
-inline constexpr std::uint32_t kFirstFeatureLevel = 1;  // Sedge 0.1
-// Sedge 0.2: running time in the journal, the mark of an unclean election, the copy of votes at startup, and the peer
-// messages for repair and for consumer lag.
-// Also the messages of repair_messages.h and log_ends.h.
-inline constexpr std::uint32_t kFeatureLevel2 = 2;
-// Sedge 0.3: docs/design/replication.md lists what it adds.
-inline constexpr std::uint32_t kFeatureLevel3 = 3;
-// Leaders enforce the fences of writes (log/write_fence.h), and the MQTT engines share one layout.
-inline constexpr std::uint32_t kFeatureLevel4 = 4;
+inline constexpr std::uint32_t kOldestFeatureLevel = 4;  // of release 0.4; every mesh has at least this one
 // Topics have automatic settings, retention waits for readers, and the mesh stores its losses.
 inline constexpr std::uint32_t kFeatureLevel5 = 5;
 inline constexpr std::uint32_t kNewestFeatureLevel = kFeatureLevel5;
@@ -37,8 +29,8 @@ inline constexpr std::string_view kFeatureLevelLabel = "sedge.feature_level";
 void advertise_feature_level(NodeFacts& facts, std::uint32_t level);
 std::uint32_t feature_level_of(const Member& member);
 
-// The lowest level among `members`. A stopped or dead member counts, because it may return. A member whose name
-// belongs to another node by now does not count.
+// The lowest level among `members`, and at least kOldestFeatureLevel. A stopped or dead member counts, because it may
+// return. A member whose name belongs to another node by now does not count.
 std::uint32_t lowest_feature_level(const std::vector<Member>& members);
 
 // Tells the operator of `member` why it cannot take part in a mesh of level `agreed`.

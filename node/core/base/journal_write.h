@@ -36,14 +36,14 @@ enum class EntryType : std::uint8_t {
     records_lost = 15,  // payload: the batch that stands for lost records (make_lost_batch); what is stored at its
                         // offsets is read no more
     log_adopted =
-        19,  // payload: the id with which a log that had no replicas becomes a replicated one. Feature level 2
+        19,  // payload: the id with which a log that had no replicas becomes a replicated one
     producers_copied =
-        20,  // payload: the producers and cursors from before an empty log's start, see checkpoint.h. Feature level 2
+        20,  // payload: the producers and cursors from before an empty log's start, see checkpoint.h
     // Of any partition:
     compacted = 21,  // payload: what compaction has made of the log, see compacted_log.h; repeated after each
-                     // checkpoint. Feature level 2
+                     // checkpoint
     cursor_moved = 22,  // payload: what the copied batch before it does to its origin's cursor, see origin_table.h.
-                        // Replay does not read a batch's extension. Feature level 2
+                        // Replay does not read a batch's extension
     // Of the node; the journal does not look into them:
     acceptor_made = 11,    // payload: the id of the memory that votes; what an earlier one promised is gone
     acceptor_record = 12,  // payload: one register's promise and value, see acceptor.h
@@ -53,7 +53,7 @@ enum class EntryType : std::uint8_t {
     machine_boot =
         17,  // payload: during which start of the machine what follows is written; 0: the process has ended cleanly
     running_time = 18,  // payload: the node's running time in ms, which dates the batches behind it; see
-                        // running_clock.h. Feature level 2
+                        // running_clock.h
     links_sent = 23,    // payload: how far links have sent the logs, see sent_offsets.h; repeated after each checkpoint
 };
 

@@ -191,7 +191,6 @@ void Cluster::read_register(Now now, RegisterKey key, Continuation then, std::sh
 
 void Cluster::refresh_register(Now now, const RegisterKey& key, Continuation then,
                                const std::shared_ptr<const bool>& is_cancelled) {
-    if (feature_level_ < kFeatureLevel3) return read_register(now, key, std::move(then), is_cancelled);
     const auto done = [this, then = std::move(then)](const Registers::Outcome& outcome) {
         finished_.push_back({then, outcome.chosen.value});
     };
@@ -252,14 +251,11 @@ void Cluster::on_feature_level(ByteView value) {
     registers_->remember(RegisterKey(kFeatureLevelKey));
 }
 
-void Cluster::raise_feature_level(ByteView value) {
-    raise_feature_level(decode_number(value).value_or(kFirstFeatureLevel));
-}
+void Cluster::raise_feature_level(ByteView value) { raise_feature_level(decode_number(value).value_or(0)); }
 
 void Cluster::raise_feature_level(std::uint64_t level) {
     if (level <= feature_level_) return;
     feature_level_ = static_cast<std::uint32_t>(std::min<std::uint64_t>(level, options_.feature_level));
-    if (feature_level_ >= kFeatureLevel2) registers_->send_summaries();
 }
 
 Status Cluster::check_level(std::uint32_t level, std::string_view what) const {

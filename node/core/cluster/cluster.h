@@ -91,8 +91,7 @@ class Cluster final : public PeerAddresses, public Part {
     void advertise_acceptor(AcceptorId id);
 
     // --- Registers ---
-    // An error for a request unless the mesh has feature level 3. `what` completes "too old to".
-    Status check_level_3(std::string_view what) const { return check_level(kFeatureLevel3, what); }
+    // An error for a request unless the mesh has this feature level. `what` completes "too old to".
     Status check_level(std::uint32_t level, std::string_view what) const;
     Registers& registers() { return *registers_; }
     const Registers& registers() const { return *registers_; }
@@ -150,7 +149,7 @@ class Cluster final : public PeerAddresses, public Part {
     BrokenPaths broken_paths_;
     std::vector<RegisterKey> updates_;
     std::vector<Finished> finished_;
-    std::uint32_t feature_level_ = kFirstFeatureLevel;
+    std::uint32_t feature_level_ = kOldestFeatureLevel;
 };
 
 }  // namespace sedge::node

@@ -8,7 +8,7 @@ namespace sedge::node {
 void RegisterEditor::propose(Now now, const ConnectionId& from, std::uint64_t correlation_id, Edit edit, Done done,
                              std::string_view shard) {
     const std::string subject(subject_);
-    Status status = cluster_.check_level_3("store " + subject);
+    Status status;
     if (!cluster_.has_majority(now))
         status = {ErrorCode::unconfirmed, "nothing was changed: " + voters_.advice_without_majority()};
     if (status.ok() && (proposals_.size() >= kMaxProposals || !responder_.accounts().begin_wait(from)))

@@ -14,7 +14,6 @@
 
 namespace sedge::node {
 
-// Needs feature level 3.
 class RegisterEditor {
   public:
     static constexpr std::size_t kMaxProposals = 128;

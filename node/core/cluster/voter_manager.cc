@@ -5,6 +5,7 @@
 
 #include "node/core/base/health_text.h"
 #include "node/core/base/mesh_limits.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 namespace {
@@ -108,17 +109,18 @@ VoterManager::MissingVotes VoterManager::missing_votes() const {
 std::string VoterManager::advice_without_majority() const {
     const MissingVotes missing = missing_votes();
     const std::size_t voters = cluster_.registers().voters().everyone().size();
-    std::string text = std::to_string(missing.away.size() + missing.unknown + missing.lost) + " of " +
-                       std::to_string(voters) +
-                       " voting nodes are away, so nothing can be decided: no topic is made or changed, no leader "
-                       "replaced, no lost replica given up";
+    std::string text = formatted(
+        "{} of {} voting nodes are away, so nothing can be decided: no topic is made or changed, no leader replaced, "
+        "no lost replica given up",
+        missing.away.size() + missing.unknown + missing.lost, voters);
     if (!missing.away.empty()) text += ". Start " + listed(missing.away);
     if (missing.unknown > 0) {
-        text += ". This node never heard of " + std::to_string(missing.unknown) +
-                " of them: see what other nodes say, or put back a disk that was replaced";
+        text += formatted(
+            ". This node never heard of {} of them: see what other nodes say, or put back a disk that was replaced",
+            missing.unknown);
     }
     if (2 * missing.lost >= voters) {
-        text += ". The disks of " + std::to_string(missing.lost) + " were replaced, with their votes: put one back";
+        text += formatted(". The disks of {} were replaced, with their votes: put one back", missing.lost);
     }
     return text + ". If they are gone for good: sedge cluster force-quorum --accept-loss";
 }

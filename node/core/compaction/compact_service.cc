@@ -6,6 +6,7 @@
 
 #include "node/core/base/errors.h"
 #include "node/core/log/replica_role.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 namespace {
@@ -22,7 +23,7 @@ Buffer encode_compact_message(const Progress& message) {
 
 // Empty if nothing keeps compaction from the end of the log.
 std::string why_compaction_ends_early(const Partition& partition, Offset limit) {
-    const std::string rest = "the records from offset " + std::to_string(limit.value) + " on ";
+    const std::string rest = formatted("the records from offset {} on ", limit.value);
     if (limit < partition.stable_end()) return rest + "are younger than compaction_lag";
     return limit < partition.high_watermark ? rest + "wait for an open transaction" : "";
 }

@@ -27,8 +27,8 @@ constexpr std::size_t kMaxCompactionProblems = 10;
 
 }  // namespace
 
-Compactor::Compactor(const CoreContext& context, const Cluster& cluster, DiskReads& disk, WriteQueue& writes,
-                     const RecordClock& clock, LogAppender& appender, DamageListener& damage, SpaceReclaimer& reclaimer)
+Compactor::Compactor(const CoreContext& context, DiskReads& disk, WriteQueue& writes, const RecordClock& clock,
+                     LogAppender& appender, DamageListener& damage, SpaceReclaimer& reclaimer)
     : options_(context.options),
       lifecycle_(context.lifecycle),
       catalogue_(context.catalogue),
@@ -36,7 +36,7 @@ Compactor::Compactor(const CoreContext& context, const Cluster& cluster, DiskRea
       clock_(clock),
       reclaimer_(reclaimer),
       remarks_(context.remarks),
-      runner_(context.options, context.catalogue, cluster, disk, writes, appender, damage) {}
+      runner_(context.options, context.catalogue, disk, writes, appender, damage) {}
 
 void Compactor::on_start(const Startup& startup) {
     next_review_ms_ = startup.now.monotonic_ms + options_.retention_check_interval_ms;

@@ -32,8 +32,8 @@ class Compactor final : public Part, public ProblemSource {
         std::string obstacle{};         // why the log is not being compacted
     };
 
-    Compactor(const CoreContext& context, const Cluster& cluster, DiskReads& disk, WriteQueue& writes,
-              const RecordClock& clock, LogAppender& appender, DamageListener& damage, SpaceReclaimer& reclaimer);
+    Compactor(const CoreContext& context, DiskReads& disk, WriteQueue& writes, const RecordClock& clock,
+              LogAppender& appender, DamageListener& damage, SpaceReclaimer& reclaimer);
 
     void connect(const LogHolds& holds, ReaderHolds& readers, const TombstoneHolds& tombstones) {
         readers_ = &readers;

@@ -4,6 +4,7 @@
 #include <cassert>
 
 #include "node/core/log/lost_batches.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 namespace {
@@ -30,11 +31,10 @@ LogId log_id_or_none(const Partition& partition) { return partition.log == nullp
 
 }  // namespace
 
-PassRunner::PassRunner(const BrokerOptions& options, Catalogue& catalogue, const Cluster& cluster, DiskReads& disk,
-                       WriteQueue& writes, LogAppender& appender, DamageListener& damage)
+PassRunner::PassRunner(const BrokerOptions& options, Catalogue& catalogue, DiskReads& disk, WriteQueue& writes,
+                       LogAppender& appender, DamageListener& damage)
     : options_(options),
       catalogue_(catalogue),
-      cluster_(cluster),
       reads_(catalogue, disk),
       writes_(writes),
       appender_(appender),
@@ -165,8 +165,8 @@ bool PassRunner::process_input(std::uint64_t& bytes) {
         const bool was_scanning = pass.is_scanning();
         const auto done = pass.take(frame.part(0, header.size_bytes), run_->readable_end);
         if (!done.ok()) {
-            end(Outcome::failed, "the batch at offset " + std::to_string(header.base_offset.value) +
-                                     " cannot be rewritten: " + done.status().message);
+            end(Outcome::failed, formatted("the batch at offset {} cannot be rewritten: {}", header.base_offset.value,
+                                           done.status().message));
             return false;
         }
         bytes += done->bytes;
@@ -216,9 +216,6 @@ void PassRunner::on_refused(Now now, Partition& partition, const Status& status)
     if (!run_->lacks_space_since_ms) run_->lacks_space_since_ms = now.monotonic_ms;
     const Offset to = run_->written.end;
     if (to <= std::max(run_->switched.end, partition.start)) return;
-    // A copy that the log cannot use would keep producers from the space that is left.
-    const bool needs_front = partition.compacted != nullptr && to < partition.compacted->copy_end;
-    if (needs_front && cluster_.feature_level() < kFeatureLevel3) return end(Outcome::lacks_space, status.message);
     if (!ensure_capacity_for_switch(now).ok()) return;
     appender_.flush(now, partition);
     store_switch(partition, conclude_step(partition, {run_->copy, random_.next(), run_->switched, run_->written}));

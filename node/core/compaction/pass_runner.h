@@ -44,8 +44,8 @@ class PassRunner final : private ReadOwner {
         std::uint64_t read_bytes = 0, written_bytes = 0;
     };
 
-    PassRunner(const BrokerOptions& options, Catalogue& catalogue, const Cluster& cluster, DiskReads& disk,
-               WriteQueue& writes, LogAppender& appender, DamageListener& damage);
+    PassRunner(const BrokerOptions& options, Catalogue& catalogue, DiskReads& disk, WriteQueue& writes,
+               LogAppender& appender, DamageListener& damage);
 
     // Requires that no pass runs.
     void begin(const Topic& topic, const Partition& partition, const Backlog& backlog);
@@ -106,7 +106,6 @@ class PassRunner final : private ReadOwner {
 
     const BrokerOptions& options_;
     Catalogue& catalogue_;
-    const Cluster& cluster_;
     CommittedReads reads_;
     WriteQueue& writes_;
     LogAppender& appender_;

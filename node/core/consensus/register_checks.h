@@ -1,4 +1,4 @@
-// Finds out whether this node knows a register's newest value, without the two syncs of a read. Pure. Feature level 3.
+// Finds out whether this node knows a register's newest value, without the two syncs of a read. Pure.
 //
 // A quorum has accepted every chosen value. So the known value is the newest if a quorum of the voters has accepted
 // nothing under a higher ballot, and knows of no newer set of voters.

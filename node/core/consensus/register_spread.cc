@@ -175,7 +175,6 @@ void Registers::State::tick_digest(std::uint64_t now_ms) {
     next_digest_ms = now_ms + options.digest_interval_ms;
     if (others.empty()) return;
     const NodeId to = others[to_size(random.below(others.size()))];
-    if (!sends_summaries) return send_next_digest(to);
     Buffer summary(users_digest.value() == 0 ? kSummaryHashBytes : 2 * kSummaryHashBytes);
     store_le<std::uint64_t>(summary, 0, known_digest.value());
     if (summary.size() > kSummaryHashBytes) store_le<std::uint64_t>(summary, kSummaryHashBytes, users_digest.value());
@@ -192,8 +191,6 @@ bool Registers::State::on_summary(NodeId from, ByteView summary) {
     if (users != users_digest.value()) send_digests(from, prefix, prefix + '\x7f');
     return true;
 }
-
-void Registers::send_summaries() { state_->sends_summaries = true; }
 
 // Each call covers the next page of keys.
 void Registers::State::send_next_digest(NodeId to) {

@@ -483,10 +483,9 @@ void Registers::recall(const std::vector<NodeId>& others) {
     state_->recalls = true;
     for (const auto& [key, chosen] : state_->known) state_->remember(key);
     // A peer that has just started knows nothing yet, and holds the values in its acceptor only.
-    const bool copies = state_->voters.has_floor() || state_->sends_summaries;
     for (const NodeId each : others) {
         ask_for_news(each);
-        if (copies) state_->request_votes(0, each, state_->vote_copies[each] = {});
+        state_->request_votes(0, each, state_->vote_copies[each] = {});
     }
 }
 

@@ -92,7 +92,7 @@ class Registers {
     // called from within on_reply(), on_tick() or change() of this class. It may call change().
     // Once `*is_over` is true nobody waits for it any more: it is given up, without `done`. What others accepted by then may still be chosen.
     void change(std::uint64_t now_ms, RegisterKey key, Change change, Done done, std::shared_ptr<const bool> is_over = nullptr);
-    // Like a change that declines, but it writes nothing if the known value is the newest. Requires feature level 3, and `is_over`.
+    // Like a change that declines, but it writes nothing if the known value is the newest. Requires `is_over`.
     void refresh(std::uint64_t now_ms, const RegisterKey& key, const Done& done, const std::shared_ptr<const bool>& is_over);
     bool is_changing(const RegisterKey& key) const;
     std::size_t changes() const;  // under way or waiting for their turn
@@ -126,9 +126,9 @@ class Registers {
     // Gives up the change under way, back to the old voters: a majority of the new ones will not come back. Does nothing if it is committed.
     void revert_voters(std::uint64_t now_ms);
 
-    // --- Forgetting and forced quorums; see forgetting.h. Both require feature level 2. ---
+    // --- Forgetting and forced quorums; see forgetting.h. ---
     // Begins a round of forgetting, or finishes the one that is under way. Does nothing during a change of the voters.
-    // `includes_users` is for a new round, and requires feature level 3.
+    // `includes_users` is for a new round.
     void forget_unneeded(std::uint64_t now_ms, bool includes_users = false);
     // Durably drops the acceptor's value if it is void. A sweep keeps such a value while it is in use.
     void discard_void(const RegisterKey& key);
@@ -149,8 +149,6 @@ class Registers {
     void on_members(const std::vector<Member>& members);
     // Ask this node for every value that it knows and this one does not.
     void ask_for_news(NodeId whom);
-    // From now on the periodic comparison sends one hash, and keys follow only if it differs. Requires feature level 2.
-    void send_summaries();
     // If this voter has accepted a value for the key and does not know whether it was chosen, reads the register now
     // instead of waiting for register updates. The result is reported to all members.
     void confirm_now(std::uint64_t now_ms, const RegisterKey& key);

@@ -130,7 +130,6 @@ struct Registers::State {
     std::uint64_t known_bytes = 0;  // as entries of the journal; only know() changes both
     SetDigest known_digest;         // of the keys and ballots in `known`
     SetDigest users_digest;         // the same for the users' registers alone
-    bool sends_summaries = false;
     std::vector<std::pair<RegisterKey, ChosenValue>> news;
     std::map<RegisterKey, std::deque<Job>, std::less<>> queued;
     std::map<RegisterKey, Running, std::less<>> running;

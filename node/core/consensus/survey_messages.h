@@ -1,5 +1,5 @@
 // The messages with which a node that is to force a quorum finds the survivors and collects their registers. The
-// request is a VoteRequest, whose nonce names the survey. Feature level 2.
+// request is a VoteRequest, whose nonce names the survey.
 //
 // A request that names its acceptor forces nothing. It only lists the keys with the same first level (TopicListing).
 #pragma once

@@ -1,5 +1,4 @@
 // The messages with which a restarted voter copies what the other voters have accepted; see vote_copy.cc.
-// Feature level 2.
 #pragma once
 
 #include <cstdint>

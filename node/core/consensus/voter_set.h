@@ -18,11 +18,10 @@ struct VoterSet {
     std::uint64_t number = 0;
     std::vector<AcceptorId> voters;  // sorted, odd in number once committed
     std::vector<AcceptorId> next;    // sorted; empty: no change is under way
-    // See forgetting.h. These three need feature level 2.
+    // See forgetting.h.
     std::uint64_t floor = 0;              // the ballot counter up to which forgettable registers are void
     std::uint64_t next_floor = 0;         // of the round of forgetting that is under way; 0: none is
     std::vector<std::uint64_t> forces{};  // the ids of the forced quorums so far, oldest first
-    // These two need feature level 3.
     std::uint64_t users_floor = 0;  // the same as `floor` for the registers of users; the floor of the last round that included them
     bool forgets_users = false;     // the round that is under way includes them
 

@@ -31,6 +31,10 @@ bool PeerDispatcher::on_envelope(Now now, const PeerEnvelope& envelope, InboundM
         return to_.joins.on_join_request(now, envelope);
     const bool is_own_mesh = envelope.mesh_id == options_.mesh_id;
     const bool is_for_this_node = is_own_mesh && envelope.to == options_.node_id;
+    if (is_for_this_node && incarnations_.reject_if_too_old(envelope)) {
+        ++counters_.rejected;
+        return true;
+    }
     if (is_for_this_node && envelope.kind == PeerKind::join_answer) {
         fencing_.on_join_response(now, envelope);
         return true;
@@ -90,7 +94,6 @@ bool PeerDispatcher::dispatch(Now now, const PeerEnvelope& envelope, InboundMess
         case PeerKind::repair_request: return on_repair_request(envelope);
         case PeerKind::repair_reply: return on_repair_reply(now, envelope, message);
         case PeerKind::log_ends: return on_log_ends(now, envelope);
-        case PeerKind::last_ends: return true;
 
         case PeerKind::open_transactions:
         case PeerKind::marker_orders:

@@ -48,7 +48,7 @@ class PeerDispatcher {
             0;  // of another mesh, for another node, or from a removed node or superseded incarnation
     };
 
-    PeerDispatcher(const CoreContext& context, PeerNotes& notes, Cluster& cluster, const Incarnations& incarnations,
+    PeerDispatcher(const CoreContext& context, PeerNotes& notes, Cluster& cluster, Incarnations& incarnations,
                    StartupFencing& fencing, const PeerReceivers& receivers)
         : options_(context.options),
           lifecycle_(context.lifecycle),
@@ -82,7 +82,7 @@ class PeerDispatcher {
     const Lifecycle& lifecycle_;
     PeerNotes& notes_;
     Cluster& cluster_;
-    const Incarnations& incarnations_;
+    Incarnations& incarnations_;
     StartupFencing& fencing_;
     const PeerReceivers to_;
     Counters counters_;

@@ -21,13 +21,9 @@ void RequestDispatcher::on_request(Now now, const ConnectionId& from, InboundMes
     auto decoded = decode_request(message.bytes(0));
     if (const auto* error = std::get_if<RequestError>(&decoded)) return reject_undecodable(from, *error);
     auto& request = std::get<Request>(decoded);
-    to_.sites.on_any_request(now, from, request.body);
+    to_.sites.on_any_request(now, from);
     // This comes first, because a forwarded request does not carry the principal.
     if (!authorizer_.admit(from, request, message)) return;
-    if (from.stamp.expires_ms != 0 && now.monotonic_ms > from.stamp.expires_ms) {
-        return responder_.reject(from, request.correlation_id,
-                                 {ErrorCode::busy, "the request has waited too long for the node; try again"});
-    }
     if (!facts_.add_to(from, request.body)) return route_or_serve(now, from, request, message);
     RewrittenMessage rewritten(request, message);
     route_or_serve(now, from, request, rewritten);

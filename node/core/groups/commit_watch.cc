@@ -2,6 +2,8 @@
 
 #include <iterator>
 
+#include "schema/util/format.h"
+
 namespace sedge::node {
 
 void CommitWatch::before_commit(std::string_view group, const PartitionId& partition) const {
@@ -49,9 +51,9 @@ void CommitWatch::on_tick(std::uint64_t now_ms) {
 }
 
 std::string CommitWatch::confirm(const Key& key, Suspect& suspect, Offset end) {
-    std::string warning = "the committed offset " + std::to_string(suspect.offset.value) + " of " +
-                          store_.topic_name(key.second) + "/" + std::to_string(key.second.partition.value) +
-                          " is beyond the partition's end, " + std::to_string(end.value);
+    std::string warning =
+        formatted("the committed offset {} of {}/{} is beyond the partition's end, {}", suspect.offset.value,
+                  store_.topic_name(key.second), key.second.partition.value, end.value);
     if (!std::exchange(suspect.is_reported, true)) listener_->on_commit_beyond_end(key.first, warning);
     return warning;
 }

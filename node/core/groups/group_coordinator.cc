@@ -184,8 +184,6 @@ Status GroupCoordinator::check_join(const GroupHeartbeatRequest& request) const 
         if (Status status = check_subscription(topic); !status.ok()) return status;
     if (!request.instance.empty())
         if (Status status = check_free_name(request.instance, "the name of an instance"); !status.ok()) return status;
-    const bool has_new_form = !request.instance.empty() || std::ranges::any_of(*request.topics, is_topic_pattern);
-    if (has_new_form && !store_.room().new_forms.ok()) return store_.room().new_forms;
     if (!store_.group(request.group).classic.members.empty())
         return {ErrorCode::inconsistent_protocol, "group '" + std::string(request.group) + "' has members that use Kafka's protocol; stop them first"};
     if (shared_since_tick_ >= kSharedPerTick) return {ErrorCode::busy, "too many members join at once; try again"};

@@ -28,7 +28,7 @@ std::uint64_t GroupExpiry::next_tick_ms() const {
 
 void GroupExpiry::on_tick(std::uint64_t now_ms) {
     if (now_ms < next_tick_ms()) return;
-    if (!store_.room().has_all() || !store_.room().new_forms.ok()) {
+    if (!store_.room().has_all()) {
         retry_ms_ = now_ms + kSweepRetryMs;
         return;
     }

@@ -234,8 +234,7 @@ void GroupLog::on_request(Now now, Topic& topic, const ConnectionId& from, const
     GroupRoom capacity = ensure_capacity(now, topic, purpose_of(request.body));
     const std::uint64_t user = from.stamp.user;
     capacity.share = {&responder_.accounts().shares(), user, [this, user] { return authorizer_.viewer_of_user(user); }};
-    GroupCoordinator::Asker asker{from, request.correlation_id};
-    if (cluster_.feature_level() < kFeatureLevel3) asker.from.stamp.user = 0;  // no member gets an owner yet
+    const GroupCoordinator::Asker asker{from, request.correlation_id};
     term_.are_commits_awaited = may_reveal_commits(request.body);
     if (is_transaction_request(request.body))
         return carry_out(now, topic, term_.transactions->on_request(now, asker, request.body, std::move(capacity)));
@@ -356,33 +355,26 @@ std::vector<ProducerName> GroupLog::on_open_transactions(Now now, Topic& topic, 
     return names;
 }
 
-Status GroupLog::check_new_forms() const {
-    if (cluster_.feature_level() >= kFeatureLevel2) return {};
-    if (lowest_feature_level(cluster_.members()) >= kFeatureLevel2)
-        return {ErrorCode::busy, "the mesh is about to raise its feature level; try again"};
-    return {ErrorCode::invalid_config, "a node of the mesh is too old for this request; upgrade all nodes first"};
-}
-
 std::size_t GroupLog::max_record_bytes() const {
     return std::min(kMaxGroupRecordBytes, static_cast<std::size_t>(options_.segment_bytes / 8));
 }
 
 // The coordinator must know beforehand how large a record can be stored, because it cannot take a decision back.
 GroupRoom GroupLog::ensure_capacity(Now now, const Topic& topic, RoomFor purpose) {
-    if (lifecycle_.is_shutting_down()) return {0, stopping(options_), check_new_forms()};
+    if (lifecycle_.is_shutting_down()) return {0, stopping(options_)};
     if (Status status = replicas_.admit(now, topic, log_of(topic), Acks::all); !status.ok()) {
         // The client has not named this topic, and would blame its own.
         if (status.code == ErrorCode::not_enough_replicas)
             status.message = "groups and transactions are kept in '" + topic.description.name + "': " + status.message;
-        return {0, std::move(status), check_new_forms()};
+        return {0, std::move(status)};
     }
     Status status = writes_.ensure_capacity(now, SegmentBudget::entry_bytes(max_record_bytes()), RoomFor::records);
-    if (status.ok()) return {SIZE_MAX, {}, check_new_forms()};
+    if (status.ok()) return {SIZE_MAX, {}};
     const std::uint64_t small_entry_bytes =
         SegmentBudget::entry_bytes(kMaxGroupRecordBytesOnFullDisk + kGroupRecordOverheadBytes);
     const bool fits_reserve =
         status.code == ErrorCode::disk_full && writes_.ensure_capacity(now, small_entry_bytes, purpose).ok();
-    return {fits_reserve ? kMaxGroupRecordBytesOnFullDisk : 0, std::move(status), check_new_forms()};
+    return {fits_reserve ? kMaxGroupRecordBytesOnFullDisk : 0, std::move(status)};
 }
 
 void GroupLog::carry_out(Now now, Topic& topic, GroupCoordinator::Output output, bool skips_sync) {

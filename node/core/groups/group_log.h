@@ -63,8 +63,6 @@ class GroupLog final : public LeaseWaiter, public Part, private ReadOwner {
     const TransactionCoordinator* loaded_transactions() const {
         return term_.is_loaded ? term_.transactions.get() : nullptr;
     }
-    // An error while the mesh may not store the records of feature level 2.
-    Status check_new_forms() const;
     void add_transaction_metrics(std::vector<Metric>& out) const;
     bool is_backlogged() const { return responses_.is_full(); }
     std::optional<std::uint64_t> oldest_delayed_response_ms(const PartitionId& partition) const override;

@@ -9,6 +9,7 @@
 #include "node/core/access/consumer_protocol.h"
 #include "node/core/groups/group_views.h"
 #include "schema/topics/topic_pattern.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 namespace {
@@ -26,9 +27,8 @@ Status check_classic_committer(const ClassicGroup& group, std::string_view membe
 }
 
 Status offset_not_assigned(const GroupOffset& offset) {
-    return {ErrorCode::not_assigned, "partition " + std::to_string(offset.partition.value) + " of topic '" +
-                                         std::string(excerpt(offset.topic)) +
-                                         "' is not this member's; nothing was committed"};
+    return {ErrorCode::not_assigned, formatted("partition {} of topic '{}' is not this member's; nothing was committed",
+                                               offset.partition.value, excerpt(offset.topic))};
 }
 
 // Kafka's consumer commits by name before it gives up a deleted topic. A new topic may have that name by now.
@@ -72,9 +72,9 @@ Status check_pulls(const GroupStore& store, std::string_view group) {
     if (!group.starts_with(kPullGroupPrefix) || store.has(group) ||
         groups_beside(store.groups(), group) < limits::kMaxPullsPerSite)
         return {};
-    return {ErrorCode::invalid_config,
-            "the mesh keeps the positions of " + std::to_string(limits::kMaxPullsPerSite) +
-                " links of one site; remove those of former links with `sedge group delete`"};
+    return {ErrorCode::invalid_config, formatted("the mesh keeps the positions of {} links of one site; remove those "
+                                                 "of former links with `sedge group delete`",
+                                                 limits::kMaxPullsPerSite)};
 }
 
 }  // namespace
@@ -123,11 +123,11 @@ Status GroupOffsets::check_partition(const GroupOffset& offset) const {
     const auto topic = store_.find_topic(offset.topic);
     if (!topic) return {ErrorCode::unknown_topic, "there is no topic '" + std::string(excerpt(offset.topic)) + "'"};
     if (offset.partition.value >= topic->partitions)
-        return {ErrorCode::unknown_partition, "topic '" + std::string(offset.topic) + "' has partitions 0 to " +
-                                                  std::to_string(topic->partitions - 1)};
+        return {ErrorCode::unknown_partition,
+                formatted("topic '{}' has partitions 0 to {}", offset.topic, topic->partitions - 1)};
     if (offset.metadata.size() > limits::kMaxCommitMetadataBytes)
         return {ErrorCode::record_too_large,
-                "the metadata of an offset has at most " + std::to_string(limits::kMaxCommitMetadataBytes) + " bytes"};
+                formatted("the metadata of an offset has at most {} bytes", limits::kMaxCommitMetadataBytes)};
     return {};
 }
 
@@ -172,8 +172,10 @@ Status GroupOffsets::check_limits(std::string_view group, const Changes& changes
         return status;
     const GroupLimits& most = store_.limits();
     if (new_bytes > 0 && changes.encode().size() > most.record_bytes)
-        return {ErrorCode::record_too_large, "the offsets of one commit, with their metadata, take at most " +
-                                                 std::to_string(most.record_bytes) + " bytes; commit fewer at a time"};
+        return {
+            ErrorCode::record_too_large,
+            formatted("the offsets of one commit, with their metadata, take at most {} bytes; commit fewer at a time",
+                      most.record_bytes)};
     return {};
 }
 
@@ -225,8 +227,6 @@ Status GroupOffsets::commit(std::uint64_t now_ms, const GroupAsker& from, const 
 
 Status GroupOffsets::store_commit(std::uint64_t now_ms, const GroupAsker& from, const CommitOffsetsRequest& request) {
     const GroupRoom& room = store_.room();
-    const auto has_metadata = [](const GroupOffset& each) { return !each.metadata.empty(); };
-    if (!room.new_forms.ok() && std::ranges::any_of(request.offsets, has_metadata)) return room.new_forms;
     const Changes changes = changes_of(request, request.rewind || request.is_classic);
     if (Status status = check_limits(request.group, changes); !status.ok()) return status;
     // A commit that changes no offset still restarts the group's idle time.
@@ -279,7 +279,6 @@ Status GroupOffsets::remove(const GroupAsker& from, const DeleteOffsetsRequest& 
 Result<Buffer> GroupOffsets::deletion_of(const std::set<PartitionId>& partitions) const {
     if (partitions.empty()) return Buffer();
     const GroupRoom& room = store_.room();
-    if (!room.new_forms.ok()) return room.new_forms;
     Buffer value = encode_offsets_deleted(partitions);
     if (value.size() > room.record_bytes) return room.refusal;
     if (value.size() > store_.limits().record_bytes)

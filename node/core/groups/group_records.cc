@@ -25,7 +25,7 @@ enum class Kind : std::uint8_t {
 constexpr std::uint32_t kMemberFields = 6;
 constexpr std::uint32_t kStaticMemberFields = 8;
 constexpr std::uint32_t kOwnedMemberFields = 9;
-constexpr std::uint32_t kKafkaMemberFields = 18;  // from feature level 4 on
+constexpr std::uint32_t kKafkaMemberFields = 18;
 
 void write_partitions(MsgpackWriter& writer, const GroupMember::Partitions& partitions) {
     writer.array(static_cast<std::uint32_t>(partitions.size()));

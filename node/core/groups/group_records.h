@@ -30,7 +30,6 @@ struct StoredOffset {
 // Each replaces what was committed of its partition, and each count the group's `first_partitions` of its topic.
 Buffer encode_offsets_record(std::span<const StoredOffset> offsets, const PartitionCounts& first_partitions = {});
 Buffer encode_group_deleted();
-// These need feature level 2, as do metadata, patterns and static members.
 Buffer encode_offsets_deleted(const std::set<PartitionId>& partitions);
 Buffer encode_classic_record(const ClassicGroup& group);
 // Has the same effect on `before` as the record of `after`, but holds only the members that differ.

@@ -39,15 +39,6 @@ void GroupService::on_request(Now now, const ConnectionId& from, const Request& 
     if (Status status = produce_.admit(from); !status.ok()) return reject(std::move(status));
     if (log_.is_backlogged())
         return reject({ErrorCode::busy, "too many answers about groups wait for the replicas; try again"});
-    if (std::holds_alternative<InitTransactionsRequest>(request.body)) {
-        if (Status status = log_.check_new_forms(); !status.ok()) return reject(std::move(status));
-    }
-    if (std::holds_alternative<ConsumerHeartbeatRequest>(request.body) && cluster_.feature_level() < kFeatureLevel4) {
-        if (lowest_feature_level(cluster_.members()) >= kFeatureLevel4)
-            return reject({ErrorCode::busy, "the mesh is about to raise its feature level; try again"});
-        return reject(
-            {ErrorCode::unknown_api, "a node of the mesh is too old for this request; upgrade all nodes first"});
-    }
     Topic* topic = catalogue_.find(kGroupsTopic);
     if (topic == nullptr) {
         if (needs_groups_topic(request.body))
@@ -92,10 +83,9 @@ void GroupService::add_problems(Now /*now*/, std::vector<HealthProblem>& all) co
     const Topic* topic = catalogue_.find(kGroupsTopic);
     if (topic == nullptr || topic->description.replicas > 1 || possible_internal_replicas(cluster_, catalogue_) == 1)
         return;
-    all.push_back(
-        {HealthKind("groups_on_one_node"), std::string(kGroupsTopic),
-         "only one node keeps how far the consumer groups have read; the mesh adds replicas by itself once every node "
-         "runs release 0.2 (see: sedge cluster info, sedge partition moves)"});
+    all.push_back({HealthKind("groups_on_one_node"), std::string(kGroupsTopic),
+                   "only one node keeps how far the consumer groups have read; the mesh adds replicas by itself (see: "
+                   "sedge partition moves)"});
 }
 
 }  // namespace sedge::node

@@ -36,7 +36,6 @@ struct GroupLimits {
 struct GroupRoom {
     std::size_t record_bytes = SIZE_MAX;
     Status refusal{};
-    Status new_forms{};  // an error while the mesh is below feature level 2
     AskerShare share{};
     bool has_all() const { return record_bytes == SIZE_MAX; }
 };

@@ -5,6 +5,7 @@
 
 #include "node/core/access/consumer_protocol.h"
 #include "schema/topics/topic_pattern.h"
+#include "schema/util/format.h"
 #include "schema/util/printable.h"
 
 namespace sedge::node {
@@ -143,7 +144,7 @@ Status explain_static_members(const ConsumerGroup& group, Status refusal) {
     find_longest_session(group.classic.members);
     if (instance.empty()) return refusal;
     const std::string who = "static member '" + printable(instance) + "'";
-    const std::string stays = " stays in the group for " + std::to_string((session_ms + 999) / 1'000) + " s";
+    const std::string stays = formatted(" stays in the group for {} s", (session_ms + 999) / 1'000);
     const auto is_paused = [](const auto& each) { return each.second.is_paused(); };
     if (group.classic.members.empty() && std::ranges::all_of(group.members.by_id, is_paused))
         refusal.message = who + " has stopped, but" + stays + "; try again after that time";

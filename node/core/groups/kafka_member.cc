@@ -5,6 +5,7 @@
 
 #include "node/core/groups/group_store.h"
 #include "schema/topics/topic_pattern.h"
+#include "schema/util/format.h"
 #include "schema/util/printable.h"
 
 namespace sedge::node {
@@ -109,10 +110,10 @@ bool is_revocation_overdue(const GroupMember& member, std::uint64_t revoking_ms)
 }
 
 Status revocation_overdue(std::string_view group, std::uint64_t revoking_ms) {
-    return {ErrorCode::stale_generation, "a member of group '" + printable(group) +
-                                             "' was removed, because it did not give up its partitions within " +
-                                             std::to_string(revoking_ms) +
-                                             " ms; poll more often, or raise max.poll.interval.ms"};
+    return {ErrorCode::stale_generation,
+            formatted("a member of group '{}' was removed, because it did not give up its partitions within {} ms; "
+                      "poll more often, or raise max.poll.interval.ms",
+                      printable(group), revoking_ms)};
 }
 
 }  // namespace sedge::node

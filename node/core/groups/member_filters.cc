@@ -4,6 +4,7 @@
 #include <set>
 
 #include "node/core/access/member_owner.h"
+#include "schema/util/format.h"
 #include "schema/util/printable.h"
 
 namespace sedge::node {
@@ -11,7 +12,7 @@ namespace {
 
 std::uint64_t hash_of_filter(const RecordFilter& filter) {
     if (filter.empty()) return 0;
-    std::string text = std::to_string(filter.from_ms) + " " + std::to_string(filter.to_ms.value_or(UINT64_MAX));
+    std::string text = formatted("{} {}", filter.from_ms, filter.to_ms.value_or(UINT64_MAX));
     for (const std::string& key : std::set(filter.keys.begin(), filter.keys.end()))
         text.append(" ").append(std::to_string(key.size())).append(" ").append(key);
     return owner_hash(text);

@@ -4,6 +4,7 @@
 
 #include "node/core/base/health_text.h"
 #include "node/core/log/catalogue.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 namespace {
@@ -96,8 +97,7 @@ void EventLog::flush_leaders() {
     } else {
         std::vector<std::string> leaders;
         leaders.reserve(changes_by_leader_.size());
-        for (const auto& [name, count] : changes_by_leader_)
-            leaders.push_back(name + " (" + std::to_string(count) + ")");
+        for (const auto& [name, count] : changes_by_leader_) leaders.push_back(formatted("{} ({})", name, count));
         out_.push_back(info_line("leader_changed",
                                  {{"partitions", std::to_string(leader_changes_)}, {"leaders", listed(leaders)}}));
     }

@@ -4,6 +4,7 @@
 
 #include "node/core/base/health_text.h"
 #include "schema/request.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 namespace {
@@ -122,9 +123,8 @@ ClusterHealthResponse HealthSurvey::merged(const std::string& own_name, std::vec
                 add_peer_problem(all, problem, name);
         }
         if (const std::size_t omitted = report.omitted + report.problems.size() - shown; omitted > 0)
-            all.push_back(
-                {HealthKind("more_problems"), name,
-                 "the node has " + std::to_string(omitted) + " more problems; ask that node for all of them"});
+            all.push_back({HealthKind("more_problems"), name,
+                           formatted("the node has {} more problems; ask that node for all of them", omitted)});
     }
     const bool is_healthy = std::ranges::none_of(all, needs_action);
     return {is_healthy, std::move(all)};

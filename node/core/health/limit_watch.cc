@@ -5,6 +5,7 @@
 
 #include "node/core/base/health_text.h"
 #include "node/core/requests/offset_gaps.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 namespace {
@@ -12,9 +13,8 @@ namespace {
 std::string limit_use_text(const LimitUse& use, bool is_rejecting) {
     const LimitRow& row = limit_row(use.id);
     const char* const owner = row.scope == LimitRow::Scope::mesh ? "the mesh" : "the node";
-    return (use.holder.empty() ? owner : use.holder) + " has " + std::to_string(use.used) + " of at most " +
-           std::to_string(use.most) + " " + std::string(row.counted) +
-           (is_rejecting ? ", and requests for more are rejected: " : ": ") + std::string(row.way_back);
+    return formatted("{} has {} of at most {} {}{}{}", use.holder.empty() ? owner : use.holder, use.used, use.most,
+                     row.counted, is_rejecting ? ", and requests for more are rejected: " : ": ", row.way_back);
 }
 
 // The name is made only for a partition that is fuller than all before it.

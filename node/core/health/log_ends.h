@@ -1,7 +1,7 @@
 // Tells the group coordinator how far the partitions reach that other nodes lead, for the metric of group lag.
 //
 // Each leader sends the partitions whose offsets changed since the coordinator last acknowledged them, so an idle mesh
-// sends nothing. A new coordinator is sent everything once. Feature level 2.
+// sends nothing. A new coordinator is sent everything once.
 #pragma once
 
 #include <cstdint>

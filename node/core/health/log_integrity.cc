@@ -2,11 +2,11 @@
 
 #include <algorithm>
 
-#include "node/core/base/feature_level.h"
 #include "node/core/base/health_kinds.h"
 #include "node/core/base/random.h"
 #include "node/core/log/replica_log.h"
 #include "node/core/log/topic/placement.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 namespace {
@@ -87,13 +87,13 @@ void LogIntegrity::suspect_damage(const Partition& partition, Offset offset) {
 void LogIntegrity::add_problems(Now /*now*/, std::vector<HealthProblem>& all) const {
     storage_.add_problems(all);
     for (const ReplicaAudit::Difference& each : audit_.differences()) {
-        all.push_back({HealthKind("replicas_differ"),
-                       partition_name(*catalogue_.find(each.partition.topic), each.partition.partition),
-                       "nodes " + options_.node_name + " and " + cluster_.name_of(each.node) +
-                           " hold different records between offsets " + std::to_string(each.from.value) + " and " +
-                           std::to_string(each.to.value - 1) +
-                           ". Read them while each node leads, then move the partition off the node whose records are "
-                           "wrong, and back: sedge partition move"});
+        all.push_back(
+            {HealthKind("replicas_differ"),
+             partition_name(*catalogue_.find(each.partition.topic), each.partition.partition),
+             formatted(
+                 "nodes {} and {} hold different records between offsets {} and {}. Read them while each node leads, "
+                 "then move the partition off the node whose records are wrong, and back: sedge partition move",
+                 options_.node_name, cluster_.name_of(each.node), each.from.value, each.to.value - 1)});
     }
 }
 
@@ -129,13 +129,11 @@ bool LogIntegrity::is_replica(const PartitionId& partition, NodeId node) const {
 
 void LogIntegrity::on_scrubbed(Now now, const Partition& partition, Offset from,
                                const std::vector<SharedBytes>& batches) {
-    if (cluster_.feature_level() >= kFeatureLevel3) audit_.on_scrubbed(now.monotonic_ms, partition, from, batches);
+    audit_.on_scrubbed(now.monotonic_ms, partition, from, batches);
 }
 
 bool LogIntegrity::keeps(const Topic& topic, PartitionIndex partition) const {
     return directory_.keeps_here(topic, partition);
 }
-
-bool LogIntegrity::peers_are_upgraded() const { return cluster_.feature_level() >= kFeatureLevel2; }
 
 }  // namespace sedge::node

@@ -68,7 +68,6 @@ class LogIntegrity final : public DamageListener,
     void on_scrubbed(Now now, const Partition& partition, Offset from,
                      const std::vector<SharedBytes>& batches) override;
     bool keeps(const Topic& topic, PartitionIndex partition) const override;
-    bool peers_are_upgraded() const override;
 
     const BrokerOptions& options_;
     const Lifecycle& lifecycle_;

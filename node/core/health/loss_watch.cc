@@ -6,6 +6,7 @@
 #include "node/core/log/origins/origin_report.h"
 #include "node/core/log/topic/placement.h"
 #include "node/core/log/topic/topic_register.h"
+#include "schema/util/format.h"
 #include "schema/util/next_multiple.h"
 
 namespace sedge::node {
@@ -56,7 +57,7 @@ void LossWatch::report_replaced_disk(Now now) {
 void LossWatch::report_given_up(Now now, const Topic& topic, const Partition& partition) {
     if (partition.log == nullptr) return;
     for (const ReplicaLog::Lost& lost : partition.log->lost) {
-        const std::string offsets = std::to_string(lost.from.value) + " to " + std::to_string(lost.to.value - 1);
+        const std::string offsets = formatted("{} to {}", lost.from.value, lost.to.value - 1);
         losses_.report(now, {{.kind = HealthKind("records_lost"),
                               .subject = partition_name(topic, partition.id.partition),
                               .topic = topic.description.name,

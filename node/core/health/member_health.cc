@@ -5,6 +5,7 @@
 
 #include "node/core/base/health_text.h"
 #include "node/core/planning/eligible_nodes.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 
@@ -106,9 +107,9 @@ void MemberHealth::add_clock_problems(const std::vector<Member>& members, std::v
 void MemberHealth::add_join_problems(Now now, std::vector<HealthProblem>& all) const {
     if (const std::size_t missing = missing_nodes(cluster_.membership(), options_.expected_nodes))
         all.push_back({HealthKind("nodes_missing"), "mesh",
-                       "the mesh lacks " + std::to_string(missing) + " of the " +
-                           std::to_string(options_.expected_nodes) +
-                           " nodes of --bootstrap-expect: start them, and read their logs if they do not join"});
+                       formatted("the mesh lacks {} of the {} nodes of --bootstrap-expect: start them, and read their "
+                                 "logs if they do not join",
+                                 missing, options_.expected_nodes)});
     for (const auto& [id, joiner] : notes_.askers(now.monotonic_ms)) {
         const Member* namesake = cluster_.member(joiner.name);
         const bool is_name_alive = namesake != nullptr && namesake->is_living();

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "node/core/base/feature_level.h"
 #include "node/core/base/health_kinds.h"
 #include "node/core/base/random.h"
 #include "node/core/health/topic_metrics.h"
+#include "schema/util/format.h"
 #include "schema/util/next_multiple.h"
 
 namespace sedge::node {
@@ -85,8 +85,10 @@ std::uint64_t Monitor::next_tick_ms() const {
 void Monitor::check_producer_limit() {
     const bool is_at_limit = appender_.is_at_producer_limit();
     if (std::exchange(was_at_producer_limit_, is_at_limit) || !is_at_limit) return;
-    events_.on_limit("producers", "the node remembers " + std::to_string(appender_.known_producers()) +
-                                      " idempotent producers and now forgets those that were idle longest");
+    events_.on_limit(
+        "producers",
+        formatted("the node remembers {} idempotent producers and now forgets those that were idle longest",
+                  appender_.known_producers()));
 }
 
 void Monitor::track_group_lag(Now now, bool is_urgent) {
@@ -98,8 +100,7 @@ void Monitor::track_group_lag(Now now, bool is_urgent) {
         return;
     }
     const Member* coordinator = cluster_.member(directory_.leader_of(*topic, PartitionIndex{0}).value_or(NodeId{}));
-    if (coordinator != nullptr && coordinator->is_living() && coordinator->id != options_.node_id &&
-        cluster_.feature_level() >= kFeatureLevel2)
+    if (coordinator != nullptr && coordinator->is_living() && coordinator->id != options_.node_id)
         log_ends_.report(now.monotonic_ms, *coordinator, is_urgent);
 }
 
@@ -114,7 +115,7 @@ std::optional<KnownLogEnd> Monitor::log_end(const PartitionId& id) const {
     const Topic& topic = *catalogue_.find(id.topic);
     if (directory_.leads_here(topic, id.partition)) return KnownLogEnd{partition->end, true};
     const auto leader = directory_.leader_of(topic, id.partition);
-    if (!leader || !cluster_.is_alive(*leader) || cluster_.feature_level() < kFeatureLevel2) return std::nullopt;
+    if (!leader || !cluster_.is_alive(*leader)) return std::nullopt;
     const auto heard = log_ends_.find(topic, *partition);
     return heard ? std::optional(KnownLogEnd{heard->high_watermark, false}) : std::nullopt;
 }

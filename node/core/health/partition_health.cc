@@ -9,6 +9,7 @@
 #include "node/core/log/replica_role.h"
 #include "node/core/log/topic/placement.h"
 #include "schema/request.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 namespace {
@@ -52,18 +53,17 @@ void PartitionHealth::add_problems(Now now, std::vector<HealthProblem>& all) con
             // A dead node stays in the ISR until a majority agrees to remove it.
             const auto in_sync = static_cast<std::size_t>(std::ranges::count_if(info.isr, is_living));
             const std::size_t expected = expected_in_sync(topic->description, info.partition);
-            const std::string count =
-                std::to_string(in_sync) + " of " + std::to_string(expected) + " replicas are in sync";
+            const std::string count = formatted("{} of {} replicas are in sync", in_sync, expected);
             if (!info.leader)
                 all.push_back({HealthKind("partition_without_leader"), subject,
                                has_majority ? directory_.advice_without_leader(*topic, *partition)
                                             : "none can be chosen before a majority of the voting nodes is back"});
             else if (in_sync < min_insync)
                 all.push_back({HealthKind("too_few_in_sync"), subject,
-                               count + " and min_insync is " + std::to_string(min_insync) +
-                                   (name == kGroupsTopic ? ": groups and transactions can neither begin nor commit"
-                                                         : ": producers with acks=all are refused") +
-                                   " until the others are back and have caught up"});
+                               formatted("{} and min_insync is {}{} until the others are back and have caught up",
+                                         count, min_insync,
+                                         name == kGroupsTopic ? ": groups and transactions can neither begin nor commit"
+                                                              : ": producers with acks=all are refused")});
             else if (in_sync < expected && degraded.size() < kMaxPartitionProblems)
                 degraded.push_back(
                     {HealthKind("replicas_not_in_sync"), subject, count + "; the others are down or catch up"});

@@ -6,6 +6,7 @@
 #include "node/core/base/health_text.h"
 #include "node/core/log/replica_log.h"
 #include "node/core/log/replica_role.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 namespace {
@@ -34,7 +35,7 @@ std::optional<PartitionId> quarantined_partition(const HealthProblem& problem, C
 }
 
 // Empty if there is nothing to report, or the leader reports it as records_damaged.
-std::string replica_damage_text(const Partition& partition, bool can_repair) {
+std::string replica_damage_text(const Partition& partition) {
     const ReplicaLog& log = *partition.log;
     const bool leads = partition.role->has_leader_role();
     if (log.is_damaged && !leads)
@@ -43,9 +44,8 @@ std::string replica_damage_text(const Partition& partition, bool can_repair) {
     const auto damage =
         std::ranges::find_if(log.damage, [leads](const auto& each) { return !leads || each.is_elsewhere; });
     if (damage == log.damage.end()) return {};
-    const std::string text = "offsets " + std::to_string(damage->from.value) + " to " +
-                             std::to_string(damage->to.value - 1) + " are damaged in this replica";
-    if (!can_repair) return text + ". They are repaired from another replica once all nodes are upgraded";
+    const std::string text =
+        formatted("offsets {} to {} are damaged in this replica", damage->from.value, damage->to.value - 1);
     if (damage->was_refused) return text + ", and no living replica has them. Start the replicas that are down";
     return text + ". They are being repaired from another replica; if this happens again, replace the disk";
 }
@@ -145,14 +145,13 @@ void StorageHealth::add_problems(std::vector<HealthProblem>& all) const {
 }
 
 void StorageHealth::add_replica_problems(std::vector<HealthProblem>& all) const {
-    const bool can_repair = node_.peers_are_upgraded();
     std::size_t count = 0;
     for (const auto& [name, topic] : catalogue_.topics()) {
         for (const auto& partition : topic->partitions) {
-            std::string text = partition->role == nullptr ? "" : replica_damage_text(*partition, can_repair);
+            std::string text = partition->role == nullptr ? "" : replica_damage_text(*partition);
             if (text.empty()) continue;
             if (++count > kMaxReplicaProblems) return;
-            all.push_back({HealthKind("replica_damaged"), name + "/" + std::to_string(partition->id.partition.value),
+            all.push_back({HealthKind("replica_damaged"), formatted("{}/{}", name, partition->id.partition.value),
                            std::move(text)});
         }
     }

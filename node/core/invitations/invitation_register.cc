@@ -7,6 +7,7 @@
 #include "node/core/consensus/register_codec.h"
 #include "node/core/invitations/permission_templates.h"
 #include "schema/codec/invitation_messages.h"
+#include "schema/util/format.h"
 #include "schema/util/quantity.h"
 #include "schema/util/utf8.h"
 #include "schema/z85.h"
@@ -65,9 +66,10 @@ Status check_invitation_limits(InvitationList list) {
     if (list.size() <= limits::kMaxInvitations && uses <= limits::kMaxInvitationUses &&
         encode_invitations(list).size() <= kMaxDefinitionBytes)
         return {};
-    return {ErrorCode::invalid_config, "a mesh has at most " + std::to_string(limits::kMaxInvitations) +
-                                           " invitations, with " + std::to_string(limits::kMaxInvitationUses) +
-                                           " uses and 12 KB of permissions together; delete one first"};
+    return {
+        ErrorCode::invalid_config,
+        formatted("a mesh has at most {} invitations, with {} uses and 12 KB of permissions together; delete one first",
+                  limits::kMaxInvitations, limits::kMaxInvitationUses)};
 }
 
 Status check_usable(const InvitationInfo& info, std::uint64_t wall_ms) {
@@ -79,7 +81,7 @@ Status check_usable(const InvitationInfo& info, std::uint64_t wall_ms) {
     }
     if (info.used < info.uses) return {};
     return {ErrorCode::not_authorized,
-            name + " is used up: all of its " + std::to_string(info.uses) + " uses are taken; make a new one"};
+            formatted("{} is used up: all of its {} uses are taken; make a new one", name, info.uses)};
 }
 
 std::uint32_t mark_of(const StoredInvitation& invitation, std::string_view user, const PublicKey& key) {

@@ -1,5 +1,4 @@
-// The register that stores all invitations of a mesh (docs/design/storage.md), and its changes as pure functions. It
-// needs feature level 3.
+// The register that stores all invitations of a mesh (docs/design/storage.md), and its changes as pure functions.
 //
 // An enrolment first takes a use, as a claim, and then adds its user. A retry finds its claim. Once the user is known
 // the claim is settled, and a user that is removed afterwards cannot come back with it.

@@ -161,10 +161,6 @@ Status Invitations::check_creation(Now now, const CreateInvitationRequest& reque
     if (request.uses == 0 || request.lifetime_ms == 0 || request.lifetime_ms > kLongestInvitationMs)
         return {ErrorCode::bad_request, "an invitation needs at least one use, and expires within ten years"};
     if (Status status = check_templates(request.permissions); !status.ok()) return status;
-    if (request.quota != Quota{}) {
-        if (Status status = cluster_.check_level(kFeatureLevel4, "keep to an invitation's quotas"); !status.ok())
-            return status;
-    }
     // On a full disk, the rest of the segment is kept for votes that matter more.
     return writes_.ensure_capacity(now, kEmptyEntryBytes, RoomFor::records);
 }
@@ -275,6 +271,7 @@ void Invitations::on_request(Now now, const ConnectionId& from, std::uint64_t co
             return responder_.reject(from, correlation_id,
                                      {ErrorCode::busy, "the hub cannot list its groups; try again"});
         std::vector<Permission> groups;
+        groups.reserve(listed->groups.size());
         for (const GroupSummary& each : listed->groups) groups.push_back({{}, ResourceKind::group, each.group});
         const Status status = check_named(user, templates_for(from), groups, "a group that exists already");
         status.ok() || users_.all().contains(user) ? enrol(later, from, correlation_id, {user, key})

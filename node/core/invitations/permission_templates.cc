@@ -7,6 +7,7 @@
 #include "schema/keys/key_permissions.h"
 #include "schema/mqtt/topic_names.h"
 #include "schema/remote/remote_rules.h"
+#include "schema/util/format.h"
 #include "schema/util/printable.h"
 
 namespace sedge::node {
@@ -51,7 +52,7 @@ Status name_reaches(std::string_view user, const char* what) {
 Status check_templates(const std::vector<Permission>& templates) {
     if (templates.empty() || templates.size() > limits::kMaxInvitationPermissions) {
         return {ErrorCode::bad_request,
-                "an invitation gives 1 to " + std::to_string(limits::kMaxInvitationPermissions) + " permissions"};
+                formatted("an invitation gives 1 to {} permissions", limits::kMaxInvitationPermissions)};
     }
     for (const Permission& each : templates) {
         const bool is_too_long = each.pattern.size() > limits::kMaxTopicNameBytes;

@@ -6,6 +6,7 @@
 #include "node/core/base/errors.h"
 #include "node/core/log/recent_cache.h"
 #include "node/core/log/replica_log.h"
+#include "schema/util/format.h"
 #include "schema/util/quantity.h"
 
 namespace sedge::node {
@@ -184,9 +185,8 @@ Status KeyIndexes::delay_of(const Topic& topic, const Partition& partition) cons
     const Entry* entry = found == entries_.end() || !topic.description.config.compacts ? nullptr : &found->second;
     if (entry != nullptr && entry->index && entry->index->end() < partition.stable_end()) {
         if (!entry->failure.ok()) return entry->failure;
-        return {ErrorCode::busy, "the key index of " + name + " has reached offset " +
-                                     std::to_string(entry->index->end().value) + " of " +
-                                     std::to_string(partition.stable_end().value) + "; try again"};
+        return {ErrorCode::busy, formatted("the key index of {} has reached offset {} of {}; try again", name,
+                                           entry->index->end().value, partition.stable_end().value)};
     }
     if (partition.stable_end() < partition.high_watermark)
         return {ErrorCode::transaction_pending, "an open transaction holds back the newest records of " + name};

@@ -8,6 +8,7 @@
 #include "node/core/log/recent_cache.h"
 #include "node/core/replication/known_end.h"
 #include "schema/keys/last_value_table.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 
@@ -124,11 +125,11 @@ KeyLookups::Step KeyLookups::advance_by_search(Lookup& lookup, const Topic& topi
         return reject(lookup, {ErrorCode::busy, "the topic was compacted during the search; try again"});
     if (search.found() || search.searched_from() <= partition.start) return respond(lookup, std::move(search.found()));
     const std::string& name = topic.description.name;
-    return reject(lookup, {ErrorCode::search_incomplete,
-                           "the key is not among the newest " + std::to_string(lookup.end - search.searched_from()) +
-                               " records of " + partition_name(topic, partition.id.partition) +
-                               ", and only a compacted topic has an index; `sedge consume " + name +
-                               " --key KEY -e` searches all of it"});
+    return reject(
+        lookup, {ErrorCode::search_incomplete,
+                 formatted("the key is not among the newest {} records of {}, and only a compacted topic has an index; "
+                           "`sedge consume {} --key KEY -e` searches all of it",
+                           lookup.end - search.searched_from(), partition_name(topic, partition.id.partition), name)});
 }
 
 // --- Reads and responses ---

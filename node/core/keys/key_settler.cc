@@ -179,7 +179,7 @@ void KeySettler::give_up(const Topic& topic, Winners& winners, Offset offset, co
 
 void KeySettler::add_metrics(std::vector<Metric>& out) const {
     // The samples of one metric must be adjacent.
-    const auto add = [&](const char* name, const char* help, std::uint64_t Tally::*count) {
+    const auto add = [&](const char* name, const char* help, std::uint64_t Tally::* count) {
         for (const auto& [topic, tally] : tallies_)
             out.push_back({name, help, true, {{"topic", topic}}, static_cast<double>(tally.*count)});
     };

@@ -30,7 +30,7 @@ Status LinkCycles::on_read_for(std::string_view receiver, std::string_view topic
     if (has_no_echo) return {};
     const auto [noticed, is_new] = noticed_.try_emplace(found->description.id);
     if (is_new) ask_ms_ = 0;
-    if (cluster_.feature_level() < kFeatureLevel3 || noticed->second >= kAsksThatHoldLinks) return {};
+    if (noticed->second >= kAsksThatHoldLinks) return {};
     return {ErrorCode::busy, "the mesh is noting that the topic is linked both ways; try again"};
 }
 
@@ -39,7 +39,7 @@ void LinkCycles::on_tick(Now now) {
     ask_ms_ = now.monotonic_ms + kAskForSettingMs;
     std::erase_if(noticed_, [this](const auto& each) { return !lacks_setting(catalogue_.find(each.first)); });
     for (auto& [id, asks] : noticed_) asks = std::min(asks + 1, kAsksThatHoldLinks);
-    if (cluster_.feature_level() < kFeatureLevel3 || !cluster_.has_majority(now)) return;
+    if (!cluster_.has_majority(now)) return;
     for (const auto& [id, asks] : noticed_) {
         const AlterTopicRequest request{catalogue_.find(id)->description.name, {{"linked_both_ways", "true"}}};
         topics_.on_alter(now, ConnectionId::internal(), 0, request);

@@ -60,7 +60,7 @@ void StrayKeys::on_stray(Now now, const PartitionId& partition, ByteView key, bo
 void StrayKeys::on_new_source(TopicId topic) { suspect(topic, {std::nullopt, {}}); }
 
 void StrayKeys::suspect(TopicId topic, Suspicion suspicion) {
-    if (cluster_.feature_level() < kFeatureLevel3 || !may_become_unknown(catalogue_.find(topic))) return;
+    if (!may_become_unknown(catalogue_.find(topic))) return;
     const auto [place, is_new] = suspicions_.try_emplace(topic, suspicion);
     Suspicion& known = place->second;
     const bool is_more_urgent = !known.is_question_void && suspicion.due_ms < known.due_ms;

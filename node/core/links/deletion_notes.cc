@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "node/core/base/feature_level.h"
-
 namespace sedge::node {
 namespace {
 
@@ -62,7 +60,6 @@ void DeletionNotes::on_topic_deleted(Topic& topic) {
 
 std::vector<std::string> DeletionNotes::pushing_links(std::string_view topic) const {
     std::vector<std::string> names;
-    if (cluster_.feature_level() < kFeatureLevel4) return names;
     for (const StoredLink& each : directory_.all()) {
         const LinkDefinition& link = each.definition;
         if (link_matches(link.push, topic) && topic != link.remote.dead_letter) names.push_back(link.name);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "node/core/links/deleted_list.h"
+#include "schema/util/format.h"
 #include "schema/util/printable.h"
 
 namespace sedge::node {
@@ -93,14 +94,13 @@ bool store_link(const StoredLink& link, LinkRegister& value) {
 }
 
 Status links_are_full() {
-    return {ErrorCode::invalid_config,
-            "the definitions of all links may have " + std::to_string(LinkRegister::kMaxBytes >> 10U) +
-                " KB together, with their certificates; use patterns with '*', or delete a link"};
+    return {ErrorCode::invalid_config, formatted("the definitions of all links may have {} KB together, with their "
+                                                 "certificates; use patterns with '*', or delete a link",
+                                                 LinkRegister::kMaxBytes >> 10U)};
 }
 
 Status too_many_links() {
-    return {ErrorCode::invalid_config,
-            "a mesh has at most " + std::to_string(limits::kMaxLinks) + " links; delete one first"};
+    return {ErrorCode::invalid_config, formatted("a mesh has at most {} links; delete one first", limits::kMaxLinks)};
 }
 
 Result<LinkResponse> restore_link(const LinkEdit& edit, const LinkKeyring& keyring, LinkRegister& value) {

@@ -2,7 +2,6 @@
 
 #include <tuple>
 
-#include "node/core/base/feature_level.h"
 #include "node/core/planning/eligible_nodes.h"
 
 namespace sedge::node {
@@ -10,8 +9,7 @@ namespace sedge::node {
 const Member& choose_link_runner(const Membership& membership) {
     const auto rank = [&membership](const Member& member) {
         const std::string_view uplink = label_of(member, kUplinkLabel);
-        return std::tuple(!member.is_living(), feature_level_of(member) < kFeatureLevel2,
-                          uplink.empty() || uplink == "false",
+        return std::tuple(!member.is_living(), uplink.empty() || uplink == "false",
                           membership.retirements().find(member.facts.name) != nullptr, !stores_records(member),
                           std::string_view(member.facts.name), member.id);
     };

@@ -26,7 +26,7 @@ class LinkProposer {
                  const UserDirectory& users, const LinkKeyring& keyring, const LinkDirectory& directory,
                  std::vector<Remark>& remarks);
 
-    // `warning` goes into the response. Requires feature level 2.
+    // `warning` goes into the response.
     void propose(Now now, const ConnectionId& from, std::uint64_t correlation_id, LinkEdit edit, std::string warning);
     // Cancels the proposals that are overdue, and reseals.
     void on_tick(Now now);

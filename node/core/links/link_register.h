@@ -1,4 +1,4 @@
-// The register that stores all links of a mesh (docs/design/storage.md). It needs feature level 2.
+// The register that stores all links of a mesh (docs/design/storage.md).
 //
 // One register for all makes the limits exact, and lets a deleted link leave no tombstone.
 #pragma once
@@ -33,7 +33,7 @@ struct StoredLink {
 
     LinkDefinition definition;
     std::vector<SealedSecret> secrets{};  // oldest mesh secret first; empty without an identity or credentials
-    Buffer credentials{};                 // see SecretSealer::lock(); empty if there are none. Feature level 3
+    Buffer credentials{};                 // see SecretSealer::lock(); empty if there are none
     bool awaits_resume = false;           // a restore has paused it. Feature level 5
     bool operator==(const StoredLink&) const = default;
 };
@@ -62,8 +62,7 @@ struct LinkRegister {
     std::vector<std::uint64_t> changes{};  // the random ids of the newest writes, so that a proposer knows its own
     std::vector<StoredLink> links{};       // by name
     std::vector<DroppedFilter> dropped{};  // oldest first; they give way to new definitions
-    std::map<std::string, LinkMemory>
-        inherited{};  // what a restore has left to the links of these names. Feature level 4
+    std::map<std::string, LinkMemory> inherited{};  // what a restore has left to the links of these names
 
     const StoredLink* find(std::string_view name) const;
     std::vector<std::string> dropped_filters_of(const LinkDefinition& link) const;

@@ -6,6 +6,7 @@
 #include "node/core/base/health_text.h"
 #include "node/core/log/origins/origin_report.h"
 #include "schema/remote/delivery_texts.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 
@@ -31,25 +32,17 @@ void add_link_problems(Now now, const LinkDirectory& directory, const LinkStatus
         }
         if (status.stall && statuses.is_stalled_for_long(now, link)) {
             all.push_back({HealthKind("link_stalled"), link.name,
-                           status.stall->reason + ": " + status.stall->message +
-                               "; lag in records: " + std::to_string(status.lag_records) + see});
+                           formatted("{}: {}; lag in records: {}{}", status.stall->reason, status.stall->message,
+                                     status.lag_records, see)});
         }
         if (!status.divergence.empty()) all.push_back({HealthKind("link_diverged"), link.name, status.divergence});
         if (status.delivery == kDeliveryInDoubt)
             all.push_back({HealthKind("link_cursor_forgotten"), link.name, status.delivery});
         if (status.dead_letters > 0) {
             all.push_back({HealthKind("link_dead_letters"), link.name,
-                           "the far side has refused " + std::to_string(status.dead_letters) +
-                               " records for good; the topic '" + link.remote.dead_letter +
-                               "' has them, with the causes in their headers"});
-        }
-        const std::vector<LinkTopicStatus> topics = statuses.of(link, true).topics;
-        if (const auto topic = std::ranges::find(topics, true, &LinkTopicStatus::may_diverge); topic != topics.end()) {
-            all.push_back(
-                {HealthKind("link_may_diverge"), link.name,
-                 "the compacted topic '" + topic->topic +
-                     "' is copied both ways, but the far mesh runs release "
-                     "0.2, so a key that both sides write may end with different values; upgrade the far mesh"});
+                           formatted("the far side has refused {} records for good; the topic '{}' has them, with the "
+                                     "causes in their headers",
+                                     status.dead_letters, link.remote.dead_letter)});
         }
         if (std::string text = unsealed_secret_text(each, keyring); !text.empty())
             all.push_back({HealthKind("link_secret_unsealed"), link.name, std::move(text)});
@@ -64,7 +57,7 @@ void add_link_metrics(const LinkDirectory& directory, const LinkStatuses& status
     for (const StoredLink& each : directory.all())
         links.emplace_back(each.definition.name, statuses.of(each.definition, false));
     // The samples of one metric must be adjacent.
-    const auto add = [&](const char* name, const char* help, std::uint64_t LinkStatus::*field) {
+    const auto add = [&](const char* name, const char* help, std::uint64_t LinkStatus::* field) {
         const bool is_counter = std::string_view(name).ends_with("_total");
         for (const auto& [link, status] : links)
             out.push_back({name, help, is_counter, {{"link", link}}, static_cast<double>(status.*field)});

@@ -72,16 +72,14 @@ void LinkService::on_request(Now now, const ConnectionId& from, std::uint64_t co
     Status status = check_link(request.link);
     if (status.ok()) status = check_link_credentials(request.link, request.credentials);
     if (status.ok()) status = check_remotes(request.link);
-    if (status.ok()) status = check_level(request);
     if (status.ok()) status = check_capacity(now);
     if (!status.ok()) return responder_.reject(from, correlation_id, std::move(status));
     Result<StoredLink> link = keyring_.seal(request);
     if (!link.ok()) return responder_.reject(from, correlation_id, link.status());
     const LinkEdit::Kind kind = request.replace ? LinkEdit::Kind::replace : LinkEdit::Kind::create;
     LinkEdit edit{kind, request.link.name, std::move(link).value()};
-    const bool can_remember = cluster_.feature_level() >= kFeatureLevel4;
-    edit.link.definition.memory = {can_remember ? options_.mesh_id : ""};
-    if (can_remember && request.link.from_end && !request.link.push.empty())
+    edit.link.definition.memory = {options_.mesh_id};
+    if (request.link.from_end && !request.link.push.empty())
         return read_ends(now, from, correlation_id, std::move(edit));
     propose(now, from, correlation_id, std::move(edit));
 }
@@ -114,8 +112,7 @@ void LinkService::read_ends(Now now, const ConnectionId& from, std::uint64_t cor
 void LinkService::on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id,
                              const NoteLinkRequest& request) {
     const LinkMemory& memory = request.memory;
-    Status status = cluster_.check_level(kFeatureLevel4, "remember a link's session or start");
-    if (status.ok()) status = check_link_memory(memory);
+    Status status = check_link_memory(memory);
     if (!status.ok()) return responder_.reject(from, correlation_id, std::move(status));
     LinkEdit edit{
         .kind = LinkEdit::Kind::note, .name = std::string(request.link), .noted_id = request.id, .noted = memory};
@@ -166,32 +163,8 @@ void LinkService::propose(Now now, const ConnectionId& from, std::uint64_t corre
 }
 
 Status LinkService::check_mesh(Now now) const {
-    if (cluster_.feature_level() < kFeatureLevel2) {
-        for (const Member& each : cluster_.members()) {
-            // The facts of a member that this node has only heard of are still empty.
-            if (each.facts.version.empty() || feature_level_of(each) >= kFeatureLevel2) continue;
-            if (cluster_.is_replaced_by_namesake(each.id)) continue;
-            return {ErrorCode::invalid_config,
-                    "node '" + each.facts.name + "' is too old to store links; upgrade all nodes first"};
-        }
-    }
-    if (!cluster_.has_majority(now))
-        return {ErrorCode::unconfirmed, "nothing was changed: " + voters_.advice_without_majority()};
-    if (cluster_.feature_level() >= kFeatureLevel2) return {};
-    return {ErrorCode::busy, "the mesh is about to raise its feature level; try again"};
-}
-
-Status LinkService::check_level(const CreateLinkRequest& request) const {
-    const LinkDefinition& link = request.link;
-    if (link.every_ms != 0) return cluster_.check_level(kFeatureLevel4, "run a link in rounds");
-    if (link.keep_alive_ms != 0) return cluster_.check_level(kFeatureLevel4, "keep to a link's keep-alive");
-    if (request.credentials.ca.starts_with(kCaFilePrefix))
-        return cluster_.check_level(kFeatureLevel4, "read a link's CAs from a file");
-    if (!link.keys.empty()) return cluster_.check_level_3("limit a link to some keys");
-    if (is_extended(link))
-        return cluster_.check_level_3("run a link to another system, through a proxy or with an invitation");
-    if (!link.from_end && link.from_ms == 0) return {};
-    return cluster_.check_level_3("start a link at the end or at a time");
+    if (cluster_.has_majority(now)) return {};
+    return {ErrorCode::unconfirmed, "nothing was changed: " + voters_.advice_without_majority()};
 }
 
 // The runner notices other addresses of this mesh by the mesh id, once it has connected.

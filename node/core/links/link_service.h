@@ -27,7 +27,6 @@ class LinkService {
     void read_ends(Now now, const ConnectionId& from, std::uint64_t correlation_id, LinkEdit edit);
     void propose(Now now, const ConnectionId& from, std::uint64_t correlation_id, LinkEdit edit);
     Status check_mesh(Now now) const;
-    Status check_level(const CreateLinkRequest& request) const;
     Status check_remotes(const LinkDefinition& link) const;
     Status check_capacity(Now now);
 

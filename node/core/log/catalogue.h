@@ -25,7 +25,7 @@ struct TopicDescription {
     std::uint32_t replicas = 1;
     TopicConfig config;
     std::vector<std::string> nodes{};  // who keeps its records, see placement.h
-    TopicPlacement placement{};        // feature level 2
+    TopicPlacement placement{};
     bool operator==(const TopicDescription&) const = default;
 };
 

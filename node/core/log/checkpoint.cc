@@ -42,7 +42,7 @@ void write_producers(MsgpackWriter& writer, const ProducerTable& table) {
     }
 }
 
-void write_retention(MsgpackWriter& writer, const RetentionLog& log, bool with_running_time) {
+void write_retention(MsgpackWriter& writer, const RetentionLog& log) {
     writer.array(1 + 3 * size_of(log.pieces()));
     writer.uint(log.open_since_ms());
     RetentionLog::Piece before;
@@ -52,7 +52,6 @@ void write_retention(MsgpackWriter& writer, const RetentionLog& log, bool with_r
         writer.sint(static_cast<std::int64_t>(piece.newest_ms - before.newest_ms));
         before = piece;
     }
-    if (!with_running_time) return;
     writer.array(1 + size_of(log.pieces()));
     writer.uint(log.open_since_running_ms());
     for (const RetentionLog::Piece& piece : log.pieces()) writer.uint(piece.running_ms);
@@ -88,7 +87,7 @@ std::uint32_t fields_of(const ReplicaLog* log) {
     return log->is_damaged ? kFieldsWithDamage : log->lost.empty() ? kReplicatedFields : kFieldsWithLost;
 }
 
-void write_partition(MsgpackWriter& writer, const Partition& partition, bool with_running_time, std::size_t max_aborted) {
+void write_partition(MsgpackWriter& writer, const Partition& partition, std::size_t max_aborted) {
     constexpr std::uint64_t kNoLogId = 0;
     const ReplicaLog* log = partition.log.get();
     const Offset committed = log == nullptr ? partition.end : std::max(partition.high_watermark, log->stored_watermark);
@@ -96,7 +95,7 @@ void write_partition(MsgpackWriter& writer, const Partition& partition, bool wit
     if (partition.origins != nullptr) writer.bin(partition.origins->encode(committed));
     if (partition.transactions != nullptr) partition.transactions->write(writer, committed, max_aborted);
     write_uints(writer, {partition.start.value, partition.end.value, partition.last_epoch.value, log == nullptr ? kNoLogId : log->id.value});
-    write_retention(writer, partition.retention, with_running_time);
+    write_retention(writer, partition.retention);
     write_producers(writer, partition.producers);
     if (log != nullptr) write_log(writer, *log, committed);
 }
@@ -289,13 +288,12 @@ std::optional<ProducerTable> decode_producers(ByteView bytes) {
     return table;
 }
 
-Buffer encode_inheritance(const Partition& partition, Offset start, std::uint32_t level) {
+Buffer encode_inheritance(const Partition& partition, Offset start) {
     Buffer producers = encode_producers_below(partition.producers, start);
-    OriginTable origins = partition.origins == nullptr ? OriginTable{} : partition.origins->table_below(start);
+    const OriginTable origins = partition.origins == nullptr ? OriginTable{} : partition.origins->table_below(start);
     if (origins.empty()) return producers;
-    if (level < kFeatureLevel4) origins.forget_partial();
     Buffer out;
-    MsgpackWriter(out).bin(origins.encode({}, level >= kFeatureLevel3));
+    MsgpackWriter(out).bin(origins.encode());
     out.insert(out.end(), producers.begin(), producers.end());
     return out;
 }
@@ -316,7 +314,7 @@ std::optional<Inheritance> decode_inheritance(ByteView bytes) {
 
 bool has_running_time(ByteView checkpoint) { return load_le<std::uint16_t>(checkpoint, kVersionAt) == kVersionWithRunningTime; }
 
-Buffer encode_checkpoint(const Catalogue& catalogue, bool with_running_time, std::uint64_t max_aborted_ranges) {
+Buffer encode_checkpoint(const Catalogue& catalogue, std::uint64_t max_aborted_ranges) {
     const std::size_t max_aborted = aborted_ranges_per_log(catalogue, max_aborted_ranges);
     Buffer out(kHeaderBytes);
     MsgpackWriter writer(out);
@@ -327,10 +325,10 @@ Buffer encode_checkpoint(const Catalogue& catalogue, bool with_running_time, std
         writer.array(2);
         writer.bin(description);
         writer.array(size_of(topic->partitions));
-        for (const auto& partition : topic->partitions) write_partition(writer, *partition, with_running_time, max_aborted);
+        for (const auto& partition : topic->partitions) write_partition(writer, *partition, max_aborted);
     }
     std::copy_n(as_bytes(kMagic).begin(), kMagic.size(), out.begin());
-    store_le<std::uint16_t>(out, kVersionAt, with_running_time ? kVersionWithRunningTime : kFirstVersion);
+    store_le<std::uint16_t>(out, kVersionAt, kVersionWithRunningTime);
     store_le<std::uint32_t>(out, kCrcAt, crc32c(ByteView(out).subspan(kHeaderBytes)));
     return out;
 }

@@ -4,32 +4,29 @@
 //   partition = [start, end, last_epoch, log_id, retention, producers]; log_id is 0 until logs are replicated. Of a replicated one also
 //               high_watermark, seen_epoch, lineage, undo, and, if there are any, the records that are lost: [from, to, ...]; and true if others may be missing
 //   retention = [open_since_ms, base, bytes, newest_ms, ...]: a piece is three integers, base and newest_ms counted from the piece before
-//               version 2 (feature level 2) adds a second array behind it: [open_since_running_ms, running_ms of each piece, ...]
+//               version 2 adds a second array behind it: [open_since_running_ms, running_ms of each piece, ...]
 //   producers = [passed_ms, last_append_ms, producer...], the one idle for the longest first
 //   producer  = [id, epoch, last_used_ms, base_sequence, count, base_offset, ...], and, if its epoch has a marker,
 //               [marker_end, marker_number, ended_by]
 //
-// A partition that has a TransactionLog (feature level 2) has it as a further field, before `start`:
+// A partition that has a TransactionLog has it as a further field, before `start`:
 //   [records_end, from, to, reach, open, ended, aborted]; from, to and reach sum up the older aborted transactions
 //   open = [producer, epoch, first, end, began_ms, ...]; ended = the same, each with its marker's offset
 //   aborted = [producer, first, end - first, marker - end, ...]
-// A partition that has cursors (feature level 2) begins with one more field: a bin with its OriginTable.
+// A partition that has cursors begins with one more field: a bin with its OriginTable.
 #pragma once
 
 #include <cstdint>
 #include <optional>
 
-#include "node/core/base/feature_level.h"
 #include "node/core/log/catalogue.h"
 #include "schema/bytes.h"
 #include "schema/status.h"
 
 namespace sedge::node {
 
-// Writes version 2, or version 1 without running time. Beyond `max_aborted_ranges` in all, the logs' oldest aborted
-// ranges go into their summaries.
-Buffer encode_checkpoint(const Catalogue& catalogue, bool with_running_time = true,
-                         std::uint64_t max_aborted_ranges = UINT64_MAX);
+// Beyond `max_aborted_ranges` in all, the logs' oldest aborted ranges go into their summaries.
+Buffer encode_checkpoint(const Catalogue& catalogue, std::uint64_t max_aborted_ranges = UINT64_MAX);
 // Of a checkpoint that decodes.
 bool has_running_time(ByteView checkpoint);
 
@@ -44,7 +41,7 @@ struct Inheritance {
     std::optional<OriginTable> origins{};
 };
 // Empty if there is nothing to inherit.
-Buffer encode_inheritance(const Partition& partition, Offset start, std::uint32_t level = kNewestFeatureLevel);
+Buffer encode_inheritance(const Partition& partition, Offset start);
 std::optional<Inheritance> decode_inheritance(ByteView bytes);
 
 // Fills an empty catalogue. storage_failed if the bytes are no checkpoint; then the catalogue is empty.

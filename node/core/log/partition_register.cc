@@ -109,10 +109,10 @@ std::optional<PartitionRegister> catch_up_epoch(const PartitionRegister& current
     return raised;
 }
 
-PartitionRegister go_on_alone(const PartitionRegister& waited, bool marks_unclean) {
+PartitionRegister go_on_alone(const PartitionRegister& waited) {
     PartitionRegister next = waited;
     next.epoch = Epoch{waited.epoch.value + 1};
-    next.is_unclean = waited.is_unclean || marks_unclean;
+    next.is_unclean = true;
     std::erase_if(next.isr, [&](const Replica& each) { return each.node != waited.leader; });
     return next;
 }

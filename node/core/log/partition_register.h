@@ -36,9 +36,9 @@ struct PartitionRegister {
     // do not know of it take for a dead one.
     std::optional<Offset> begins_at{};
     // A leader began although a log that it could not see may have held committed records. Set until every replica is in sync again: a
-    // follower that truncates meanwhile may be giving up such records. Feature level 2.
+    // follower that truncates meanwhile may be giving up such records.
     bool is_unclean = false;
-    // The PartitionPlacement::version of the last move that has switched the ISR. It never falls. Feature level 2.
+    // The PartitionPlacement::version of the last move that has switched the ISR. It never falls.
     std::uint32_t placement = 0;
     bool operator==(const PartitionRegister&) const = default;
 
@@ -64,7 +64,7 @@ std::optional<PartitionRegister> take_over(const PartitionRegister& current, Rep
 // follow no leader. The register goes on to `next`, above `seen`, and its leader has to win an election again.
 std::optional<PartitionRegister> catch_up_epoch(const PartitionRegister& current, Epoch seen, Epoch next);
 // The leader has waited in vain for another log of the ISR to compare with, and begins a new epoch as its only member.
-PartitionRegister go_on_alone(const PartitionRegister& waited, bool marks_unclean);
+PartitionRegister go_on_alone(const PartitionRegister& waited);
 // The leader of exactly this epoch adds a log that has caught up, removes one that lags, or resigns.
 std::optional<PartitionRegister> add_to_isr(const PartitionRegister& current, Epoch epoch, std::uint64_t nonce, Replica replica,
                                             std::size_t replicas = SIZE_MAX);

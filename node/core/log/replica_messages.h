@@ -38,8 +38,8 @@ struct Chunk {
     std::optional<Lineage> lineage;  // in the answer to Follow
     std::uint32_t frames = 0;
     std::uint64_t round = 0;         // comes back in Progress: then the follower was still in this epoch, see leader_lease.h
-    Buffer producers{};              // with `lineage`, for a log that is empty or goes on at `start`: its Inheritance, see checkpoint.h. Feature level 2
-    std::optional<CompactionMark> mark{};  // if `base` is below its `rewritten_to`. Feature level 2
+    Buffer producers{};              // with `lineage`, for a log that is empty or goes on at `start`: its Inheritance, see checkpoint.h
+    std::optional<CompactionMark> mark{};  // if `base` is below its `rewritten_to`
 };
 
 // "My log `log` holds everything below `end`, durably, in this epoch." `received`: the same, durable or not.
@@ -50,7 +50,7 @@ struct Progress {
     Offset end;
     Offset received;
     std::uint64_t round = 0;  // the newest one that came with a chunk; 0: this node may be taking over
-    std::uint32_t placement = 0;  // the partition's PartitionPlacement::version at the sender. Feature level 2
+    std::uint32_t placement = 0;  // the partition's PartitionPlacement::version at the sender
 };
 
 void encode_follows(const std::vector<Follow>& follows, Buffer& out);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "node/core/base/errors.h"
+#include "schema/util/format.h"
 #include "schema/util/next_multiple.h"
 
 namespace sedge::node {
@@ -161,8 +162,7 @@ void Losses::on_request(Now now, const ConnectionId& from, std::uint64_t correla
         LossList after = with_waiting(*before);
         for (const std::uint64_t id : request.ids) {
             if (id == 0 || id > before->last_id)
-                return Status{ErrorCode::bad_request,
-                              "there is no loss " + std::to_string(id) + "; see: sedge loss list"};
+                return Status{ErrorCode::bad_request, formatted("there is no loss {}; see: sedge loss list", id)};
         }
         std::erase_if(after.losses, [&](const Loss& each) {
             const bool is_named = request.all || std::ranges::count(request.ids, each.id) != 0;

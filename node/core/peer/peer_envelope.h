@@ -39,33 +39,33 @@ enum class PeerKind : std::uint8_t {
     log_question = 20,        // recover_messages.h: what is there of a partition?
     log_state = 21,           // recover_messages.h
     register_summary = 30,    // the SetDigest of all register ballots that the sender knows, as a number, and if there
-                              // are users, that of theirs; feature level 2
-    replica_heartbeat = 31,   // replica_heartbeats.h; feature level 2
-    heartbeat_mismatch = 32,  // replica_heartbeats.h; feature level 2
-    repair_request = 50,      // repair_messages.h; feature level 2
-    repair_reply = 51,        // repair_messages.h; feature level 2; the batches are the frame behind
-    log_ends = 52,            // log_ends_message.h; feature level 2
-    vote_request = 40,        // vote_copy_messages.h; feature level 2
-    vote_page = 41,           // vote_copy_messages.h; feature level 2
-    survey_request = 42,      // survey_messages.h; feature level 2
-    survey_page = 43,         // survey_messages.h; feature level 2
-    start_request = 55,       // purge_service.h; feature level 2
-    start_report = 56,        // purge_service.h; feature level 2
-    compact_request = 57,     // compact_service.h; feature level 2
-    compact_report = 58,      // compact_service.h; feature level 2
+                              // are users, that of theirs
+    replica_heartbeat = 31,   // replica_heartbeats.h
+    heartbeat_mismatch = 32,  // replica_heartbeats.h
+    repair_request = 50,      // repair_messages.h
+    repair_reply = 51,        // repair_messages.h; the batches are the frame behind
+    log_ends = 52,            // log_ends_message.h
+    vote_request = 40,        // vote_copy_messages.h
+    vote_page = 41,           // vote_copy_messages.h
+    survey_request = 42,      // survey_messages.h
+    survey_page = 43,         // survey_messages.h
+    start_request = 55,       // purge_service.h
+    start_report = 56,        // purge_service.h
+    compact_request = 57,     // compact_service.h
+    compact_report = 58,      // compact_service.h
     stream_offer = 60,        // stream_messages.h; only between nodes that have a stream address
     stream_ack = 61,          // stream_messages.h
     publication = 62,         // stream_messages.h; on the stream port only, and to no node in particular
-    open_transactions = 70,   // transaction_messages.h; feature level 2
-    marker_orders = 71,       // transaction_messages.h; feature level 2
-    marker_acks = 72,         // transaction_messages.h; feature level 2
-    load_question = 90,       // load_messages.h; feature level 2
-    load_report = 91,         // load_messages.h; feature level 2
-    clock_request = 100,      // no payload; feature level 3
-    clock_reading = 101,      // forward_messages.h; feature level 3
-    last_ends = 102,          // only release 0.3 sends it; it is ignored
-    check_question = 103,     // register_checks.h; feature level 3
-    check_answer = 104,       // register_checks.h; feature level 3
+    open_transactions = 70,   // transaction_messages.h
+    marker_orders = 71,       // transaction_messages.h
+    marker_acks = 72,         // transaction_messages.h
+    load_question = 90,       // load_messages.h
+    load_report = 91,         // load_messages.h
+    clock_request = 100,      // no payload
+    clock_reading = 101,      // forward_messages.h
+    // 102 is not in use.
+    check_question = 103,     // register_checks.h
+    check_answer = 104,       // register_checks.h
 };
 
 struct PeerEnvelope {

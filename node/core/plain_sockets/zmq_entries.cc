@@ -136,8 +136,7 @@ void ZmqEntries::on_request(Now now, const ConnectionId& from, std::uint64_t cor
 void ZmqEntries::add(Now now, const ConnectionId& from, std::uint64_t correlation_id, const AddZmqEntryRequest& request,
                      bool is_restore) {
     // An older node would run a paused entry.
-    Status status = is_restore ? cluster_.check_level(kFeatureLevel5, "restore a paused ZeroMQ entry")
-                               : cluster_.check_level(kFeatureLevel4, "store ZeroMQ entries");
+    Status status = is_restore ? cluster_.check_level(kFeatureLevel5, "restore a paused ZeroMQ entry") : Status{};
     if (status.ok()) status = check_nodes(request.entry);
     // On a full disk, the rest of the segment is kept for votes that matter more.
     if (status.ok()) status = writes_.ensure_capacity(now, kEmptyEntryBytes, RoomFor::records);

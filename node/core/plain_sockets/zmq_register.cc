@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "schema/codec/zmq_messages.h"
+#include "schema/util/format.h"
 #include "schema/util/printable.h"
 
 namespace sedge::codec {
@@ -72,9 +73,10 @@ Status ZmqRegister::add(ZmqDefinition definition, bool may_replace, const std::s
     }
     if (entries.size() <= limits::kMaxStoredZmqEntries && encode_zmq_register(*this).size() <= kMaxZmqRegisterBytes)
         return {};
-    return {ErrorCode::invalid_config,
-            "a mesh stores at most " + std::to_string(limits::kMaxStoredZmqEntries) +
-                " entries, of 32 KB together; remove one, or put this one into a node's file"};
+    return {
+        ErrorCode::invalid_config,
+        formatted("a mesh stores at most {} entries, of 32 KB together; remove one, or put this one into a node's file",
+                  limits::kMaxStoredZmqEntries)};
 }
 
 Status ZmqRegister::restore(ZmqDefinition definition, const std::string& node) {

@@ -1,4 +1,4 @@
-// The register that holds the mesh's plain sockets (docs/design/storage.md). It needs feature level 4.
+// The register that holds the mesh's plain sockets (docs/design/storage.md).
 #pragma once
 
 #include <cstdint>

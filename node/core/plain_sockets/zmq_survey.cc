@@ -19,8 +19,7 @@ void ZmqSurvey::on_list(Now now, const ConnectionId& from, std::uint64_t correla
         for (const StoredEntry& each : stored_.entries) response.entries.push_back({each.definition});
         return responder_.respond(from, correlation_id, std::move(response));
     }
-    std::vector<NodeId> peers = lifecycle_.may_gossip() ? cluster_.living_peers() : std::vector<NodeId>();
-    std::erase_if(peers, [this](NodeId each) { return feature_level_of(*cluster_.member(each)) < kFeatureLevel4; });
+    const std::vector<NodeId> peers = lifecycle_.may_gossip() ? cluster_.living_peers() : std::vector<NodeId>();
     if (peers.empty()) return conclude({from, correlation_id});
     if (surveys_.size() >= kMaxSurveys)
         return responder_.reject(from, correlation_id,

@@ -24,8 +24,6 @@ class NodeContext {
     virtual bool is_replica(const PartitionId& partition, NodeId node) const = 0;
     // True if this node stores the partition's records.
     virtual bool keeps(const Topic& topic, PartitionIndex partition) const = 0;
-    // True once every member understands the messages of repair_messages.h and log_ends.h.
-    virtual bool peers_are_upgraded() const = 0;
 
     // A pass of the scrub has verified these committed batches, the first of which holds `from`.
     virtual void on_scrubbed(Now now, const Partition& partition, Offset from,

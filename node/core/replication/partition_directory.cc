@@ -6,6 +6,7 @@
 #include "node/core/log/topic/placement.h"
 #include "node/core/log/topic/topic_register.h"
 #include "node/core/replication/own_replica.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 
@@ -69,8 +70,9 @@ std::string PartitionDirectory::advice_without_leader(const Topic& topic, const 
         names += cluster_.is_replaced_by_namesake(each.node) ? "the former disk of " : "";
         names += name.empty() ? "a former node" : name;
     }
-    const std::string last_resort = "If their disks are lost for good: sedge topic recover " + topic.description.name +
-                                    " -p " + std::to_string(partition.id.partition.value) + " --accept-loss";
+    const std::string last_resort =
+        formatted("If their disks are lost for good: sedge topic recover {} -p {} --accept-loss",
+                  topic.description.name, partition.id.partition.value);
     const auto is_alive = [this](const Replica& each) { return cluster_.is_alive(each.node); };
     // An election takes a second, unless the living replicas have lost records.
     if (chosen->isr.size() > 1 && std::ranges::any_of(chosen->isr, is_alive)) {

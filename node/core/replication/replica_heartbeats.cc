@@ -71,9 +71,7 @@ void ReplicaHeartbeats::send_for(Now now, Partition& partition, NodeId node, Fol
     // While records flow, every other heartbeat is enough: that which goes with the digests.
     const bool has_just_reported =
         progress.is_replicating() && now.monotonic_ms < progress.heard_ms() + mesh_limits::kHeartbeatMs / 2;
-    if (sends_digests_ && has_just_reported && !mismatched_.contains(node) &&
-        cluster_.feature_level() >= kFeatureLevel4)
-        return;
+    if (sends_digests_ && has_just_reported && !mismatched_.contains(node)) return;
     if (is_quiet(now, partition, node, progress)) {
         summary.has_quiet_partition = true;
         // The time limits for retransmission and for lag must start at the next record, not at the last report.
@@ -95,7 +93,7 @@ bool ReplicaHeartbeats::is_quiet(Now now, Partition& partition, NodeId node, Fol
     // The leader needs reports from any other follower, to add it to the ISR again.
     const bool stays_in_sync = leader.replicas.chosen().in_sync({node, progress.log()}) && cluster_.can_store(node) &&
                                !cluster_.is_gone(now, node);
-    if (!holds_all || !stays_in_sync || cluster_.feature_level() < kFeatureLevel2) {
+    if (!holds_all || !stays_in_sync) {
         progress.withdraw_announcement();
         return false;
     }

@@ -10,7 +10,7 @@
 // `heartbeat_mismatch`, and the leader sends one more chunk for each quiet partition. A partition that the leader no
 // longer serves thus stays silent, and its follower asks to follow again.
 //
-// Heartbeats never extend a lease or move a high watermark. Below feature level 2 no partition is quiet.
+// Heartbeats never extend a lease or move a high watermark.
 #pragma once
 
 #include <cstdint>

@@ -8,6 +8,7 @@
 #include "node/core/requests/many/parts.h"
 #include "schema/keys/last_value_table.h"
 #include "schema/topics/partitioner.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 namespace {
@@ -43,9 +44,9 @@ GetKeyService::GetKeyService(const CoreContext& context, Responder& responder, c
 void GetKeyService::on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id,
                                const GetKeyRequest& request) {
     if (request.key.size() > limits::kMaxLookupKeyBytes) {
-        return responder_.reject(from, correlation_id,
-                                 {ErrorCode::bad_request, "a key to look up has at most " +
-                                                              std::to_string(limits::kMaxLookupKeyBytes) + " bytes"});
+        return responder_.reject(
+            from, correlation_id,
+            {ErrorCode::bad_request, formatted("a key to look up has at most {} bytes", limits::kMaxLookupKeyBytes)});
     }
     if (request.partition) return lookups_.on_request(now, from, correlation_id, request);
     const Topic* topic = catalogue_.find(request.topic);

@@ -6,10 +6,10 @@
 #include <utility>
 
 #include "node/core/base/errors.h"
-#include "node/core/base/feature_level.h"
 #include "node/core/base/health_text.h"
 #include "node/core/log/topic/topic_defaults.h"
 #include "node/core/planning/eligible_nodes.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 namespace {
@@ -40,27 +40,27 @@ Status try_move(TopicDescription& topic, PartitionIndex partition, const std::ve
                 std::uint64_t rate) {
     if (partition.value >= topic.partitions) return no_partition(topic.name, topic.partitions);
     if (to.size() < topic.config.required_replicas()) {
-        return {ErrorCode::invalid_config,
-                "topic '" + topic.name + "' has min_insync=" + std::to_string(topic.config.min_insync) +
-                    ", so a partition needs at least that many replicas: name more nodes, or lower min_insync first"};
+        return {ErrorCode::invalid_config, formatted("topic '{}' has min_insync={}, so a partition needs at least that "
+                                                     "many replicas: name more nodes, or lower min_insync first",
+                                                     topic.name, topic.config.min_insync)};
     }
     if (topic.nodes.empty())
         return {ErrorCode::invalid_config, "topic '" + topic.name + "' is older than its mesh and cannot move"};
     // The mesh would otherwise add the replicas again that the operator has just taken away.
     if (topic.config.automatic && to.size() < replica_count(topic, partition)) topic.config.automatic->replicas = false;
     if (begin_move(topic, partition, to, rate)) return check_placement_size(topic);
-    return {ErrorCode::invalid_config, "the partition would be on more than " + std::to_string(kMaxHolders) +
-                                           " nodes: cancel its move, and wait until that has ended"};
+    return {ErrorCode::invalid_config,
+            formatted("the partition would be on more than {} nodes: cancel its move, and wait until that has ended",
+                      kMaxHolders)};
 }
 
 // min_insync may have risen together with the number of replicas.
 Status check_cancel(const TopicDescription& topic, std::optional<PartitionIndex> only) {
     for (const PartitionIndex index : cancellable_moves(topic, only)) {
         if (source_of(topic, index).size() >= topic.config.required_replicas()) continue;
-        return {ErrorCode::invalid_config, "topic '" + topic.name +
-                                               "' has min_insync=" + std::to_string(topic.config.min_insync) +
-                                               ", and partition " + std::to_string(index.value) +
-                                               " would return to fewer replicas than that: lower min_insync first"};
+        return {ErrorCode::invalid_config, formatted("topic '{}' has min_insync={}, and partition {} would return to "
+                                                     "fewer replicas than that: lower min_insync first",
+                                                     topic.name, topic.config.min_insync, index.value)};
     }
     return {};
 }
@@ -85,16 +85,10 @@ Status MoveService::check_move(const Topic* topic, const MovePartitionRequest& r
     if (topic == nullptr) return no_topic(request.topic);
     if (request.partition.value >= topic->partitions.size())
         return no_partition(topic->description.name, topic->partitions.size());
-    if (cluster_.feature_level() < kFeatureLevel2) {
-        if (lowest_feature_level(cluster_.members()) >= kFeatureLevel2)
-            return {ErrorCode::busy, "the mesh is about to reach feature level 2; try again"};
-        return {ErrorCode::invalid_config, "partitions can move once every node of the mesh runs Sedge 0.2 or newer"};
-    }
     if (request.to.empty())
         return {ErrorCode::invalid_config, "a move needs at least one node: it would remove the last copy"};
     if (request.to.size() > limits::kMaxReplicas)
-        return {ErrorCode::invalid_config,
-                "a partition has at most " + std::to_string(limits::kMaxReplicas) + " replicas"};
+        return {ErrorCode::invalid_config, formatted("a partition has at most {} replicas", limits::kMaxReplicas)};
     return check_target(topic->description, request.partition, {request.to.begin(), request.to.end()});
 }
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "node/core/base/errors.h"
-#include "node/core/base/feature_level.h"
 #include "node/core/log/batch_walk.h"
 #include "node/core/requests/many/parts.h"
 #include "schema/keys/record_matcher.h"
@@ -65,12 +64,6 @@ Result<FindMqttTopicResponse> MqttMessageService::find_topic(const ConnectionId&
         return status;
     if (request.retain && !rules_.has_port())
         return Status{ErrorCode::invalid_config, "no node of the mesh has an MQTT port; start one with --mqtt-listen"};
-    if (request.retain && cluster_.feature_level() < kFeatureLevel4) {
-        if (lowest_feature_level(cluster_.members()) >= kFeatureLevel4)
-            return Status{ErrorCode::busy, "the mesh is about to raise its feature level; try again"};
-        return Status{ErrorCode::invalid_config,
-                      "a node of the mesh is too old to retain this message; upgrade all nodes first"};
-    }
     const auto living = static_cast<std::uint32_t>(cluster_.living_peers().size() + 1);
     return FindMqttTopicResponse{topic, catalogue_.find(topic) != nullptr, std::min(kAutomaticReplicas, living)};
 }

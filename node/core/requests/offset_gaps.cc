@@ -4,6 +4,7 @@
 #include <string>
 
 #include "node/core/log/replica_log.h"
+#include "schema/util/format.h"
 #include "schema/util/little_endian.h"
 
 namespace sedge::node {
@@ -11,7 +12,7 @@ namespace sedge::node {
 Status check_skip(const SkipOffsetsRequest& request) {
     if (request.to < request.from) return {ErrorCode::bad_request, "'to' must not be below 'from'"};
     if (request.to - request.from > UINT32_MAX)
-        return {ErrorCode::bad_request, "one request skips at most " + std::to_string(UINT32_MAX) + " offsets"};
+        return {ErrorCode::bad_request, formatted("one request skips at most {} offsets", UINT32_MAX)};
     if (request.to > kMaxSkippedTo)
         return {ErrorCode::bad_request, "'to' must be at most " + std::to_string(kMaxSkippedTo.value)};
     return {};
@@ -28,7 +29,7 @@ Status check_gap_count(const Partition& partition, std::uint64_t segment_bytes, 
     const std::uint64_t most = max_gaps(segment_bytes, partitions);
     if (partition.log == nullptr || partition.log->lost.size() < most) return {};
     return {ErrorCode::invalid_config,
-            "a replicated partition of this mesh has at most " + std::to_string(most) + " gaps in its offsets"};
+            formatted("a replicated partition of this mesh has at most {} gaps in its offsets", most)};
 }
 
 std::optional<Offset> cut_at_gap(std::vector<SharedBytes>& batches) {

@@ -11,6 +11,7 @@
 #include "node/core/base/mesh_limits.h"
 #include "node/core/log/topic/topic_register.h"
 #include "node/core/topics/forced_registers.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 namespace {
@@ -39,7 +40,7 @@ std::uint32_t common_feature_level(const Cluster& cluster) {
 
 void raise_level_register(std::map<RegisterKey, RegisterValue>& values, std::uint32_t level) {
     RegisterValue& value = values[RegisterKey(kFeatureLevelKey)];
-    if (decode_number(value).value_or(kFirstFeatureLevel) >= level) return;
+    if (decode_number(value).value_or(0) >= level) return;
     const SharedBytes raised = encode_number(level);
     value.assign(raised.view().begin(), raised.view().end());
 }
@@ -69,12 +70,9 @@ Status QuorumService::check(const ForceQuorumRequest& request) const {
         return {ErrorCode::invalid_config,
                 node_name(options_) + " has not finished joining and knows nothing of the mesh: ask another node"};
     }
-    if (common_feature_level(cluster_) < kFeatureLevel2) {
-        return {ErrorCode::invalid_config, "a quorum can be forced only once every node has run Sedge 0.2"};
-    }
     if (voters.forces.size() >= kMaxForcedQuorums) {
-        return {ErrorCode::invalid_config, "a mesh can be forced " + std::to_string(kMaxForcedQuorums) +
-                                               " times: restore a backup into a new one"};
+        return {ErrorCode::invalid_config,
+                formatted("a mesh can be forced {} times: restore a backup into a new one", kMaxForcedQuorums)};
     }
     if (!cluster_.can_store(options_.node_id)) {
         return {ErrorCode::disk_full, "the disk of " + node_name(options_) + " cannot store: ask another survivor"};

@@ -32,27 +32,25 @@ void SiteKeeper::on_register(std::size_t shard, ByteView value) {
     unconfirmed_.erase(shard);
     cluster_.registers().remember(site_shard_key(shard));
     if (const auto decoded = decode_site_shard(value)) table_.apply(shard, *decoded);
-    if (table_.size() == 0) ticked_ms_ = 0;
+    if (!table_.has_heard_any()) ticked_ms_ = 0;
 }
 
 void SiteKeeper::on_tick(Now now) {
     if (now.monotonic_ms < next_tick_ms()) return;
     due_ms_ = next_multiple(now.monotonic_ms, kSiteTickMs);
     for (auto& [shard, stored] : unconfirmed_) stored.on_tick(now);
-    if (table_.size() == 0 || lifecycle_.is_shutting_down()) return;
+    if (!table_.has_heard_any() || lifecycle_.is_shutting_down()) return;
     const std::vector<NodeId> living = cluster_.living_peers();
     listen(now, living.size());
     std::erase_if(peers_, [this](const auto& each) { return !cluster_.is_alive(each.first); });
-    if (!lifecycle_.may_replicate() || cluster_.feature_level() < kFeatureLevel4) return;
+    if (!lifecycle_.may_replicate()) return;
     for (const NodeId each : living) ask(now, *cluster_.member(each));
     store_when_due(now, living.empty() || cluster_.membership().self().id < living.front());
 }
 
-// Nodes of an older release do not tell whom they hear.
 void SiteKeeper::listen(Now now, std::size_t living_peers) {
     const std::uint64_t passed_ms = ticked_ms_ == 0 ? 0 : now.monotonic_ms - ticked_ms_;
-    const bool was_deaf = passed_ms > kLateSiteTickMs || !cluster_.has_majority(now) ||
-                          (living_peers != 0 && cluster_.feature_level() < kFeatureLevel4);
+    const bool was_deaf = passed_ms > kLateSiteTickMs || !cluster_.has_majority(now);
     table_.follow_clock(now);
     if (was_deaf || living_peers < living_peers_) table_.allow_redial();
     if (was_deaf) peers_.clear();  // they tell of all sites again
@@ -99,9 +97,7 @@ void SiteKeeper::store_when_due(Now now, bool is_first_node) {
 
 bool SiteKeeper::store(Now now, SiteTable::Unstored unstored) {
     const std::set<std::size_t> shards = table_.shards_with(unstored);
-    if (shards.empty() || cluster_.feature_level() < kFeatureLevel4 || !cluster_.has_majority(now) ||
-        writes_.is_nearly_full())
-        return false;
+    if (shards.empty() || !cluster_.has_majority(now) || writes_.is_nearly_full()) return false;
     for (const std::size_t shard : shards) {
         if (!storing_.insert(shard).second) continue;
         const auto change = [this, shard](const RegisterValue& current) -> std::optional<RegisterValue> {

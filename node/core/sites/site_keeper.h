@@ -26,7 +26,9 @@ class SiteKeeper final : private QueryListener {
     // False if there was nothing to store, or the node cannot.
     bool store(Now now, SiteTable::Unstored unstored);
     void on_tick(Now now);
-    std::uint64_t next_tick_ms() const { return table_.size() == 0 && unconfirmed_.empty() ? UINT64_MAX : due_ms_; }
+    std::uint64_t next_tick_ms() const {
+        return !table_.has_heard_any() && unconfirmed_.empty() ? UINT64_MAX : due_ms_;
+    }
 
   private:
     struct Peer {

@@ -60,9 +60,8 @@ Result<SiteReport> checked_report(SiteReport report) {
                       "a report needs a mesh id. Its release and each problem have 1 to 32 of the characters a-z A-Z "
                       "0-9 . _ + - @ : and space"};
     report.interval_ms = std::clamp<std::uint64_t>(report.interval_ms, 1, limits::kMaxSiteWithinMs);
-    std::erase_if(report.problems, [](const std::string& kind) {
-        return !needs_action({kind, {}, {}}) || is_loss({kind, {}, {}});
-    });
+    std::erase_if(report.problems,
+                  [](const std::string& kind) { return !needs_action({kind, {}, {}}) || is_loss({kind, {}, {}}); });
     report.problems.resize(std::min(report.problems.size(), kMaxKeptProblems));
     return report;
 }

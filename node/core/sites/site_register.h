@@ -1,5 +1,4 @@
 // The registers in which a hub keeps its sites and expectations, spread by a hash of the name or pattern. They need
-// feature level 4.
 #pragma once
 
 #include <cstddef>

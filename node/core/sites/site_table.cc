@@ -69,7 +69,6 @@ bool SiteTable::add(const std::string& name, std::string_view mesh_id) {
     const auto neighbours =
         std::ranges::count_if(rows_, [shard](const auto& each) { return each.second.shard == shard; });
     if (std::cmp_greater_equal(neighbours, kMaxPerSiteShard)) return false;
-    forgotten_old_.erase(name);
     rows_.emplace(name, Row{{.name = name, .report = {std::string(mesh_id)}, .within_ms = within_ms(name)}, shard});
     return true;
 }
@@ -171,11 +170,7 @@ void SiteTable::apply(std::size_t shard, const SiteShard& value) {
         (is_topic_pattern(pattern) ? patterns_ : names_)[pattern] = within;
     std::erase_if(rows_, [&](const auto& each) {
         const auto& [name, row] = each;
-        const bool is_gone =
-            row.shard == shard && row.stored && std::ranges::count(value.sites, name, &SiteInfo::name) == 0;
-        if (is_gone && row.info.report.interval_ms == 0 && forgotten_old_.size() < limits::kMaxSites)
-            forgotten_old_.insert(name);
-        return is_gone;
+        return row.shard == shard && row.stored && std::ranges::count(value.sites, name, &SiteInfo::name) == 0;
     });
     for (const SiteInfo& site : value.sites) {
         const auto [found, is_new] = rows_.try_emplace(site.name, Row{site, shard});

@@ -57,12 +57,11 @@ class SiteTable {
     std::set<std::size_t> shards_with(Unstored unstored) const;
     void store_into(std::size_t shard, SiteShard& value) const;
     bool erase(const std::string& name) { return rows_.erase(name) != 0; }
-    // A site of an older release sends no report that would bring it back.
-    bool has_forgotten_old(std::string_view name) const { return forgotten_old_.contains(name); }
 
     // --- For people ---
     std::size_t size() const { return rows_.size(); }
-    bool empty() const { return rows_.empty() && names_.empty() && forgotten_old_.empty(); }
+    bool has_heard_any() const { return !rows_.empty(); }
+    bool empty() const { return rows_.empty() && names_.empty(); }
     bool expects_exactly(std::string_view name) const { return names_.contains(name); }
     std::vector<SiteExpectation> expectations() const;
     // With the expected names that were never heard.
@@ -88,7 +87,6 @@ class SiteTable {
 
     std::map<std::string, Row, std::less<>> rows_;
     Times names_, patterns_;  // the expectations without and with '*'
-    std::set<std::string, std::less<>> forgotten_old_;
     std::uint64_t version_ = 0;
     std::uint64_t wall_offset_ms_ = 0;  // from the monotonic clock; it wraps around
 };

@@ -12,15 +12,8 @@ namespace {
 
 // A site takes a tenth of this in its register, so all sites take less than half of the registers' space.
 constexpr std::uint64_t kSegmentBytesPerSite = 4'096;
-constexpr std::uint64_t kKeepAliveOfRelease3Ms = 30'000;
 // The hub's nodes tell each other of a request a little later.
 constexpr std::uint64_t kExpectationMarginMs = 3'000;
-
-// Other sources of copies, such as shipped files, have names.
-bool is_id_of_mesh(std::string_view source) {
-    return !source.empty() && source.size() <= limits::kMaxMeshIdBytes &&
-           source.find_first_not_of("0123456789abcdef") == std::string_view::npos;
-}
 
 std::string silence_text(const SiteInfo& site) {
     const std::string text = site.heard_ms == 0
@@ -35,8 +28,8 @@ std::string silence_text(const SiteInfo& site) {
 }  // namespace
 
 Sites::Sites(const CoreContext& context, Responder& responder, WriteQueue& writes, Cluster& cluster,
-             const VoterManager& voters, const UserDirectory& users, Forwarder& forwarder, OwnRequests& requests,
-             LimitListener& limits, Losses& losses)
+             const VoterManager& voters, const UserDirectory& users, Forwarder& forwarder, LimitListener& limits,
+             Losses& losses)
     : options_(context.options),
       lifecycle_(context.lifecycle),
       responder_(responder),
@@ -46,42 +39,25 @@ Sites::Sites(const CoreContext& context, Responder& responder, WriteQueue& write
       limits_(limits),
       losses_(losses),
       keeper_(context.lifecycle, cluster, writes, forwarder, table_),
-      editor_(responder, cluster, voters, {}, "sites"),
-      connections_(requests, [this](Now now, const ConnectionId& from, std::string_view mesh_id) {
-          if (is_id_of_mesh(mesh_id)) (void)introduce(now, from, mesh_id);
-      }) {}
+      editor_(responder, cluster, voters, {}, "sites") {}
 
 void Sites::on_tick(Now now) {
     now_ = now;
     keeper_.on_tick(now);
     editor_.on_tick(now);
-    connections_.on_tick(now);
 }
 
 // --- From the sites ---
 
-// A link of release 0.2 or 0.3 sends no report, but asks for its cursors or their history.
-void Sites::hear(Now now, const ConnectionId& from, const RequestBody& request) {
+void Sites::hear(Now now, const ConnectionId& from) {
     now_ = now;
     if (from.stamp.is_own_link) return;
-    const auto may_push = [&](std::string_view topic) {
-        return users_.allows(from.principal, Operation::write, ResourceKind::topic, topic);
-    };
-    if (from.principal.kind == Principal::Kind::user) {
-        const std::string_view user = users_.name_of(from.principal);
-        if (table_.hear(now, user)) return;
-        const auto* history = std::get_if<OriginHistoryRequest>(&request);
-        if (table_.expects_exactly(user) || table_.has_forgotten_old(user) ||
-            (history != nullptr && !history->sources.empty() && may_push(history->topic)))
-            (void)introduce(now, from, {});
-    } else if (const std::string_view site = connections_.site_of(from); site.empty()) {
-        connections_.on_request(now, from, request);
-    } else if (!table_.hear(now, site) && table_.has_forgotten_old(site)) {
-        (void)introduce(now, from, std::string(site));
+    if (from.principal.kind != Principal::Kind::user) {
+        table_.hear(now, connections_.site_of(from));
+    } else if (const std::string_view user = users_.name_of(from.principal);
+               !table_.hear(now, user) && table_.expects_exactly(user)) {
+        (void)introduce(now, from, {});
     }
-    const auto* cursors = std::get_if<OriginCursorsRequest>(&request);
-    if (cursors != nullptr && is_id_of_mesh(cursors->mesh_id) && may_push(cursors->topic))
-        (void)introduce(now, from, cursors->mesh_id);
 }
 
 Result<std::string> Sites::introduce(Now now, const ConnectionId& from, std::string_view mesh_id) {
@@ -143,8 +119,6 @@ void Sites::on_request(Now now, const ConnectionId& from, std::uint64_t correlat
         return responder_.reject(from, correlation_id,
                                  {ErrorCode::not_leader, "this node may not know all sites yet; try again"});
     SitesResponse response{table_.list(now), table_.expectations(), now.wall_ms};
-    if (cluster_.feature_level() < kFeatureLevel4 && !cluster_.is_alone())
-        response.warnings.emplace_back("until all nodes are upgraded, each lists only the sites that call it");
     if (!cluster_.has_majority(now))
         response.warnings.emplace_back("this node reaches no majority, so its list may be outdated");
     if (!request.name.empty())
@@ -180,8 +154,7 @@ std::vector<std::string> Sites::warnings_for(Now now, const SiteExpectation& exp
     std::vector<std::string> rare, warnings;
     for (const SiteInfo& site : table_.list(now)) {
         if (site.within_ms != expectation.within_ms || !subscription_matches(expectation.pattern, site.name)) continue;
-        const std::uint64_t interval_ms =
-            site.report.interval_ms != 0 ? site.report.interval_ms : kKeepAliveOfRelease3Ms;
+        const std::uint64_t interval_ms = site.report.interval_ms;
         if (site.heard_ms == 0) {
             warnings.push_back("the hub has never heard " + site.name + ", so it counts as silent");
         } else if (site.within_ms < interval_ms + kExpectationMarginMs) {
@@ -205,7 +178,7 @@ void Sites::on_request(Now now, const ConnectionId& from, std::uint64_t correlat
     edit(now, from, correlation_id, name, change,
          [this, name, was_expected = table_.expects_exactly(name)](Now, SitesResponse& response) {
              response.changed = table_.erase(name) || response.changed;
-             if (!table_.has_forgotten_old(name)) connections_.forget(name);
+             connections_.forget(name);
              if (was_expected)
                  response.warnings.push_back("the hub no longer expects " + name +
                                              " by its name; if the site stays, run `sedge site expect` again");
@@ -214,8 +187,6 @@ void Sites::on_request(Now now, const ConnectionId& from, std::uint64_t correlat
 
 void Sites::edit(Now now, const ConnectionId& from, std::uint64_t correlation_id, const std::string& name,
                  std::function<Status(SiteShard&)> change, std::function<void(Now, SitesResponse&)> complete) {
-    if (Status status = cluster_.check_level(kFeatureLevel4, "store sites"); !status.ok())
-        return responder_.reject(from, correlation_id, std::move(status));
     auto encoded = [change = std::move(change)](const RegisterValue& current) -> Result<std::optional<RegisterValue>> {
         const auto before = decode_site_shard(current);
         if (!before) return Status{ErrorCode::invalid_config, "this node cannot read the mesh's sites; upgrade it"};

@@ -20,8 +20,8 @@ namespace sedge::node {
 class Sites final : public Part, public ProblemSource {
   public:
     Sites(const CoreContext& context, Responder& responder, WriteQueue& writes, Cluster& cluster,
-          const VoterManager& voters, const UserDirectory& users, Forwarder& forwarder, OwnRequests& requests,
-          LimitListener& limits, Losses& losses);
+          const VoterManager& voters, const UserDirectory& users, Forwarder& forwarder, LimitListener& limits,
+          Losses& losses);
 
     void on_start(const Startup& startup) override { load(startup.now); }
     // Again after a forced quorum.
@@ -29,16 +29,11 @@ class Sites final : public Part, public ProblemSource {
     void on_register(std::size_t shard, ByteView value) { keeper_.on_register(shard, value); }
     void begin_shutdown(Now now) { keeper_.store(now, SiteTable::Unstored::all); }
     void on_tick(Now now) override;
-    std::uint64_t next_tick_ms() const override {
-        return std::min({keeper_.next_tick_ms(), editor_.next_tick_ms(), connections_.next_tick_ms()});
-    }
+    std::uint64_t next_tick_ms() const override { return std::min(keeper_.next_tick_ms(), editor_.next_tick_ms()); }
 
     // For every request, whether or not it is permitted.
-    void on_any_request(Now now, const ConnectionId& from, const RequestBody& request) {
-        if (from.is_client() &&
-            (!table_.empty() || connections_.has_unnamed() || std::holds_alternative<OriginCursorsRequest>(request) ||
-             std::holds_alternative<OriginHistoryRequest>(request)))
-            hear(now, from, request);
+    void on_any_request(Now now, const ConnectionId& from) {
+        if (from.is_client() && !table_.empty()) hear(now, from);
     }
     void on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id, const ReportSiteRequest& request);
     void on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id, const ExpectSitesRequest& request);
@@ -50,7 +45,7 @@ class Sites final : public Part, public ProblemSource {
     LimitUse limit_use() const;
 
   private:
-    void hear(Now now, const ConnectionId& from, const RequestBody& request);
+    void hear(Now now, const ConnectionId& from);
     // The sender is a site. Returns its name.
     Result<std::string> introduce(Now now, const ConnectionId& from, std::string_view mesh_id);
     void note_losses(Now now, const std::string& site, const ReportSiteRequest& request);

@@ -22,7 +22,6 @@ class CheckIn {
         AcceptorId memory;         // of who answers: it may be a voter
         std::uint64_t synced = 0;  // the most that it heard of this disk
         std::string elsewhere;     // where it thinks that this node is alive, if that is not here
-        std::uint32_t feature_level = 0;  // of who answers
         std::uint64_t received_ms = 0;
     };
 
@@ -38,8 +37,6 @@ class CheckIn {
     bool was_answered() const { return !answers_.empty(); }
     bool has_answer_of(NodeId node) const { return answers_.contains(node); }
     AcceptorId acceptor_of(NodeId node) const { return answers_.contains(node) ? answers_.at(node).memory : AcceptorId{}; }
-    // 0: it has not answered.
-    std::uint32_t feature_level_of(NodeId node) const { return answers_.contains(node) ? answers_.at(node).feature_level : 0; }
     // The node asks something itself: so it is there. True once, and if it has not answered yet.
     bool is_first_sign_of(NodeId node) { return !answers_.contains(node) && seen_.size() < limits::kMaxNodes && seen_.insert(node).second; }
     // Whoever answered first, by its id.

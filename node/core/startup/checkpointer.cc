@@ -24,7 +24,7 @@ Checkpointer::Checkpointer(const Catalogue& catalogue, WriteQueue& writes, Accep
 
 Buffer Checkpointer::encode_topics() const {
     const std::uint64_t max_aborted = checkpoint_budget::aborted_ranges(writes_.segment().size_bytes());
-    return encode_checkpoint(catalogue_, clock_.is_journaled(), max_aborted);
+    return encode_checkpoint(catalogue_, max_aborted);
 }
 
 std::uint64_t Checkpointer::checkpoint_bytes() const {

@@ -41,9 +41,7 @@ void EpochKeeper::start() {
 }
 
 void EpochKeeper::review(Now now) {
-    if (proposed_ == lifecycle_.epoch() || lifecycle_.stage() != Lifecycle::Stage::admitted ||
-        cluster_.feature_level() < kFeatureLevel4)
-        return;
+    if (proposed_ == lifecycle_.epoch() || lifecycle_.stage() != Lifecycle::Stage::admitted) return;
     proposed_ = lifecycle_.epoch();
     const auto raise = [epoch = proposed_](const RegisterValue& current) {
         return decode_node_epoch(current) < epoch ? std::optional(encode_node_epoch(epoch)) : std::nullopt;

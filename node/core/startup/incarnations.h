@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <vector>
 
 #include "node/core/base/part.h"
@@ -12,12 +13,15 @@ namespace sedge::node {
 
 class Incarnations final : public ProblemSource {
   public:
-    Incarnations(const Cluster& cluster, DiskHistory& disks) : cluster_(cluster), disks_(disks) {}
+    Incarnations(const Cluster& cluster, DiskHistory& disks, std::vector<Remark>& remarks)
+        : cluster_(cluster), disks_(disks), remarks_(remarks) {}
 
     // The node's register names this incarnation. True if it named another one before.
     bool on_admitted(NodeId node, std::uint64_t nonce);
     // True for a late message of an earlier incarnation, and for a message of a process that has been replaced.
     bool is_superseded(const PeerEnvelope& envelope) const;
+    // True for a message of a member that runs a release before kOldestFeatureLevel.
+    bool reject_if_too_old(const PeerEnvelope& envelope);
     // Remembers the disk mark that the message carries.
     void hear_disk_mark(const PeerEnvelope& envelope);
     // Reports the running members that are too old for the mesh's feature level.
@@ -26,7 +30,9 @@ class Incarnations final : public ProblemSource {
   private:
     const Cluster& cluster_;
     DiskHistory& disks_;
+    std::vector<Remark>& remarks_;
     std::map<NodeId, std::uint64_t> nonces_;
+    std::set<NodeId> too_old_;
 };
 
 }  // namespace sedge::node

@@ -4,6 +4,7 @@
 
 #include "node/core/base/errors.h"
 #include "node/core/cluster/node_epochs.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 
@@ -81,7 +82,7 @@ std::string JoinService::reason_to_reject(const Member& joiner, bool is_name_tak
         return "a node named '" + joiner.facts.name + "' is alive in this mesh; give this one another --name";
     }
     if (cluster_.member(joiner.id) != nullptr || cluster_.membership().known() < limits::kMaxNodes) return {};
-    std::string reason = "the mesh has " + std::to_string(limits::kMaxNodes) + " nodes, which is the most";
+    std::string reason = formatted("the mesh has {} nodes, which is the most", limits::kMaxNodes);
     limits_->on_rejection(LimitId::nodes, reason);
     return reason;
 }

@@ -70,7 +70,7 @@ void StartupFencing::on_tick(Now now) {
         case Stage::renewing: return finish(now);
         case Stage::admitted:
             next_step_ms_ = now.monotonic_ms + life_limits::kAskAgainMs;
-            if (!knows_groups_placement() || (listing_.is_possible() && !listing_.is_done(topics_listed_))) return;
+            if (!knows_groups_placement() || !listing_.is_done(topics_listed_)) return;
             lifecycle_.on_topics_known();
             next_step_ms_ = UINT64_MAX;
             return;
@@ -79,12 +79,6 @@ void StartupFencing::on_tick(Now now) {
 
 std::uint64_t StartupFencing::next_tick_ms() const {
     return std::min(next_step_ms_, cluster_.is_alone() ? next_rejoin_ms_ : UINT64_MAX);
-}
-
-// Release 0.1 cannot list its topics, which arrive in pages. While they keep coming, more may follow.
-void StartupFencing::on_topic_learned(Now now) {
-    if (lifecycle_.stage() != Stage::admitted || lifecycle_.knows_topics() || listing_.is_possible()) return;
-    next_step_ms_ = std::max(next_step_ms_, now.monotonic_ms + life_limits::kNewsMs);
 }
 
 // Before its admission the node does not know what disk it has.
@@ -187,10 +181,7 @@ CheckIn::Answer StartupFencing::learn_members(Now now, const PeerEnvelope& envel
     CheckIn::Answer report;
     std::vector<Member> peers;
     for (const Member& each : response.members) {
-        if (each.id == envelope.from) {
-            report.memory = each.facts.acceptor;
-            report.feature_level = feature_level_of(each);
-        }
+        if (each.id == envelope.from) report.memory = each.facts.acceptor;
         if (each.id != options_.node_id) {
             // Meeting costs lists of all members, so a late response of a peer that is known to be there must not.
             const Member* known = cluster_.member(each.id);
@@ -219,7 +210,7 @@ void StartupFencing::review(Now now) {
     if (cluster_.registers().voters().changing() && is_acceptor_needed()) has_seen_voters_added_ = true;
     if (!check_in_ || !has_heard_enough(now)) return;
     const bool may_have_forgotten_votes = options_.starts > 1 && !stale_ && !check_in_->is_older();
-    if (may_have_forgotten_votes && options_.feature_level >= kFeatureLevel2 && !has_copied_votes(now)) return;
+    if (may_have_forgotten_votes && !has_copied_votes(now)) return;
     if (!stale_ && (check_in_->is_older() || disks_.has_lost_votes())) {
         stale_ = StaleDisk{check_in_->most_heard(), !check_in_->is_older(), is_acceptor_needed()};
         if (stale_->keeps_acceptor) return recall_registers(now);
@@ -246,14 +237,9 @@ bool StartupFencing::has_heard_enough(Now now) {
 // True after a time-out too: a living voter that does not deliver its votes must not keep this node from starting.
 bool StartupFencing::has_copied_votes(Now now) {
     if (!copies_votes_since_ms_) copies_votes_since_ms_ = now.monotonic_ms;
-    // The disk may have forgotten the mesh's feature level too, so every node that is known to understand the request
-    // gets it.
-    const auto understands = [this](NodeId node) {
-        const Member* known = cluster_.member(node);
-        // An only voter asks the other nodes too, but waits for none that may be dead.
-        if (cluster_.registers().is_only_voter() && !check_in_->has_answer_of(node)) return false;
-        const std::uint32_t advertised = known == nullptr ? 0 : feature_level_of(*known);
-        return std::max({cluster_.feature_level(), check_in_->feature_level_of(node), advertised}) >= kFeatureLevel2;
+    // An only voter asks the other nodes too, but waits for none that may be dead.
+    const auto may_ask = [this](NodeId node) {
+        return !cluster_.registers().is_only_voter() || check_in_->has_answer_of(node);
     };
     // A node that was partitioned may report a living voter as dead. That voter gets time to respond, then to refute.
     const bool is_early = now.monotonic_ms < check_in_->began_ms() + life_limits::kEveryoneMs;
@@ -265,7 +251,7 @@ bool StartupFencing::has_copied_votes(Now now) {
     // The journal may lack a peer's acceptor id, or have an old one. The peer can be asked once gossip has the id.
     const bool awaits_facts = std::ranges::any_of(cluster_.members(), [&](const Member& each) {
         const AcceptorId reported = check_in_->acceptor_of(each.id);
-        if (reported == AcceptorId{} || !understands(each.id)) return false;
+        if (reported == AcceptorId{} || !may_ask(each.id)) return false;
         // A node that takes itself for the only voter may have been restored, and a peer's votes come with the true
         // set.
         if (cluster_.registers().is_only_voter())
@@ -273,7 +259,7 @@ bool StartupFencing::has_copied_votes(Now now) {
         return reported != each.facts.acceptor && cluster_.registers().voters().contains(reported);
     });
     const bool has_all =
-        cluster_.registers().copy_votes(now.monotonic_ms, understands) && !awaits_refutation && !awaits_facts;
+        cluster_.registers().copy_votes(now.monotonic_ms, may_ask) && !awaits_refutation && !awaits_facts;
     if (has_all || now.monotonic_ms >= *copies_votes_since_ms_ + cluster_.links().slowest_timeout_ms(
                                                                      life_limits::kCopyVotesMs, RoundTrips::request))
         return true;

@@ -54,7 +54,6 @@ class StartupFencing final : public DiskMarkSource, public Part, public ProblemS
     void review(Now now);
     // Applies an update of a node's register; see life_key().
     void on_node_register(Now now, NodeId node, ByteView value);
-    void on_topic_learned(Now now);
     // True while the peers may report partitions that another disk has kept under this node's name.
     bool may_inherit_partitions() const;
     // True if this incarnation has begun on an older disk, or on an empty one under a known name.

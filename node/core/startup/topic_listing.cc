@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "node/core/base/feature_level.h"
 #include "node/core/base/mesh_limits.h"
 #include "node/core/log/topic/topic_register.h"
 
@@ -15,10 +14,6 @@ constexpr std::size_t kMaxListingReads = 32;
 
 }  // namespace
 
-bool TopicListing::is_possible() const {
-    return cluster_.feature_level() >= kFeatureLevel2 || lowest_feature_level(cluster_.members()) >= kFeatureLevel2;
-}
-
 TopicListing::Ticket TopicListing::request() {
     if (cluster_.decides_alone()) return finished_;
     if (!round_) next_review_ms_ = 0;
@@ -28,7 +23,7 @@ TopicListing::Ticket TopicListing::request() {
 void TopicListing::on_tick(Now now) {
     if (now.monotonic_ms < next_tick_ms()) return;
     const VoterSet& voters = cluster_.registers().voters();
-    const bool can_ask = voters.number != 0 && cluster_.has_majority(now) && is_possible();
+    const bool can_ask = voters.number != 0 && cluster_.has_majority(now);
     next_review_ms_ = now.monotonic_ms + (can_ask ? kListingReviewMs : kListingBlockedMs);
     if (!can_ask) return;
     if (round_ && round_->voter_set != voters.number) end();

@@ -25,8 +25,6 @@ class TopicListing final : public Part {
     TopicListing(const CoreContext& context, Cluster& cluster, PeerSender& peers)
         : options_(context.options), catalogue_(context.catalogue), cluster_(cluster), peers_(peers) {}
 
-    // False while a member is too old to list its registers.
-    bool is_possible() const;
     // is_done() holds once the catalogue has what the mesh had at this call. That needs a majority of the voters.
     Ticket request();
     bool is_done(Ticket ticket) const { return finished_ >= ticket; }

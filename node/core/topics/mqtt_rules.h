@@ -1,5 +1,5 @@
-// The MQTT rules of the mesh: their register (docs/design/storage.md), and the requests that change it. It needs
-// feature level 3. The MQTT gateways list the rules whenever Broker::Versions::access changes.
+// The MQTT rules of the mesh: their register (docs/design/storage.md), and the requests that change it. The MQTT
+// gateways list the rules whenever Broker::Versions::access changes.
 #pragma once
 
 #include <cstddef>

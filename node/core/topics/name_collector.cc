@@ -24,20 +24,19 @@ void NameCollector::on_tick(Now now) {
     if (!is_under_way) reviewed_ = stamp();
     if (!is_responsible()) return;
     if (is_under_way) return registers.forget_unneeded(now.monotonic_ms);
-    const DeadUserRegisters of_users =
-        cluster_.feature_level() >= kFeatureLevel3 ? count_dead_user_registers(registers) : DeadUserRegisters{};
+    const DeadUserRegisters of_users = count_dead_user_registers(registers);
     if (is_round_worthwhile(of_users)) registers.forget_unneeded(now.monotonic_ms, of_users.known + of_users.empty > 0);
 }
 
 // A removal of a user changes only the bytes. A user that had a key needs a second round after its claim is gone.
 NameCollector::Stamp NameCollector::stamp() const {
     const Registers& registers = cluster_.registers();
-    return {catalogue_.changes(),    registers.known().size(),       registers.memory().size(),
-            registers.used_bytes(0), registers.voters().users_floor, cluster_.feature_level()};
+    return {catalogue_.changes(), registers.known().size(), registers.memory().size(), registers.used_bytes(0),
+            registers.voters().users_floor};
 }
 
 bool NameCollector::is_responsible() const {
-    if (cluster_.feature_level() < kFeatureLevel2 || !cluster_.can_store(options_.node_id)) return false;
+    if (!cluster_.can_store(options_.node_id)) return false;
     return std::ranges::none_of(cluster_.living_peers(),
                                 [this](NodeId peer) { return peer < options_.node_id && cluster_.can_store(peer); });
 }

@@ -25,7 +25,7 @@ class NameCollector final : public Part {
 
   private:
     // Differs whenever the number of dead registers may.
-    using Stamp = std::array<std::uint64_t, 6>;
+    using Stamp = std::array<std::uint64_t, 5>;
 
     Stamp stamp() const;
     bool has_work() const { return reviewed_ != stamp() || cluster_.registers().voters().is_forgetting(); }

@@ -7,6 +7,7 @@
 #include "node/core/base/errors.h"
 #include "node/core/log/transactions/open_records.h"
 #include "node/core/topics/internal_topics.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 namespace {
@@ -37,18 +38,6 @@ PurgeService::PurgeService(const BrokerOptions& options, Catalogue& catalogue, c
 
 // --- As the leader ---
 
-Status PurgeService::check_feature_level() const {
-    if (cluster_.feature_level() >= kFeatureLevel2) return {};
-    for (const Member& each : cluster_.members()) {
-        // The facts of a member that this node has only heard of are still empty.
-        if (each.facts.version.empty() || feature_level_of(each) >= kFeatureLevel2) continue;
-        if (cluster_.is_replaced_by_namesake(each.id)) continue;
-        return {ErrorCode::invalid_config,
-                "node '" + each.facts.name + "' is too old to purge its replicas; upgrade all nodes first"};
-    }
-    return {ErrorCode::busy, "the mesh has not agreed on its feature level yet; try again"};
-}
-
 Result<Partition*> PurgeService::find_partition(const PurgeRequest& request) {
     if (is_internal_topic(request.topic)) return internal_topic_error();
     Topic* topic = catalogue_.find(request.topic);
@@ -56,7 +45,6 @@ Result<Partition*> PurgeService::find_partition(const PurgeRequest& request) {
     Partition* partition = topic->partition(request.partition);
     if (partition == nullptr) return no_partition(topic->description.name, topic->partitions.size());
     if (!partition->is_replicated()) return partition;
-    if (Status status = check_feature_level(); !status.ok()) return status;
     if (!partition->is_leader() || partition->is_learning_high_watermark()) {
         return Status{ErrorCode::not_leader,
                       node_name(options_) + " has just taken over and does not know yet what is committed; try again"};
@@ -75,8 +63,8 @@ void PurgeService::on_purge(Now now, const ConnectionId& from, std::uint64_t cor
     const Offset before = request.before.value_or(partition.high_watermark);
     if (before > partition.high_watermark) {
         Status status{ErrorCode::offset_out_of_range,
-                      "offset " + std::to_string(before.value) + " is beyond the end of the partition, which is at " +
-                          std::to_string(partition.high_watermark.value) + "; nothing was purged"};
+                      formatted("offset {} is beyond the end of the partition, which is at {}; nothing was purged",
+                                before.value, partition.high_watermark.value)};
         if (!partition.is_replicated()) {
             return responder_.reject(from, correlation_id, std::move(status), partition.high_watermark);
         }

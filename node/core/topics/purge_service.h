@@ -44,7 +44,6 @@ class PurgeService final : public Part {
         std::vector<Replica> stored_by = {};
     };
 
-    Status check_feature_level() const;
     Result<Partition*> find_partition(const PurgeRequest& request);
     Status move_start(Now now, Partition& partition, Offset to);
     void ask_followers(const Waiting& purge);

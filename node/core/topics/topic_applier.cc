@@ -54,7 +54,6 @@ bool TopicApplier::on_topic_register(Now now, const RegisterKey& key, const Regi
     }
     const bool is_new = !agreed->deleted && (known == nullptr || ends_topic(*agreed, *known));
     if (is_new && may_have_moved_away(key, agreed->topic)) {
-        fencing_.on_topic_learned(now);
         confirm_update(now, key);
         return true;
     }
@@ -148,7 +147,6 @@ bool TopicApplier::create(Now now, const TopicDescription& description) {
     Topic& topic = catalogue_.add(description);
     topic.is_agreed = true;
     for (TopicListener* listener : listeners_) listener->on_topic_created(now, topic);
-    fencing_.on_topic_learned(now);
     replicas_.add_topic(topic);
     replicas_.review_soon(now);
     return true;

@@ -5,6 +5,7 @@
 
 #include "node/core/log/topic/placement.h"
 #include "node/core/log/topic/topic_defaults.h"
+#include "schema/util/format.h"
 #include "schema/util/quantity.h"
 
 namespace sedge::node {
@@ -15,8 +16,7 @@ Status parse_count(std::string_view key, std::string_view value, std::uint32_t m
     const std::uint64_t number = parse_whole_number(value).value_or(0);
     if (number < 1 || number > most) {
         return {ErrorCode::invalid_config,
-                std::string(key) + "=" + std::string(excerpt(value)) + ": wanted 1 to " + std::to_string(most) +
-                    (key == "replicas" ? ", or auto" : ""),
+                formatted("{}={}: wanted 1 to {}{}", key, excerpt(value), most, key == "replicas" ? ", or auto" : ""),
                 key == "replicas" ? ErrorReason::replica_count : ErrorReason::partition_count};
     }
     count = static_cast<std::uint32_t>(number);
@@ -25,12 +25,12 @@ Status parse_count(std::string_view key, std::string_view value, std::uint32_t m
 
 std::string eligible_text(const MeshSnapshot& mesh) {
     const std::size_t nodes = mesh.eligible.size();
-    return "this mesh has " + std::to_string(nodes) + (nodes == 1 ? " node" : " nodes") +
-           " that can take replicas (alive, no witness, not drained, disk not full)";
+    return formatted("this mesh has {}{} that can take replicas (alive, no witness, not drained, disk not full)", nodes,
+                     nodes == 1 ? " node" : " nodes");
 }
 
 Status change_replicas(std::uint32_t replicas, MeshSnapshot& mesh, TopicDescription& topic) {
-    const std::string setting = "replicas=" + std::to_string(replicas) + ": ";
+    const std::string setting = formatted("replicas={}: ", replicas);
     set_replicas(topic, replicas);
     for (PartitionIndex index{0}; index.value < topic.partitions; ++index.value) {
         const std::vector<std::string> current = target_of(topic, index);
@@ -40,8 +40,9 @@ Status change_replicas(std::uint32_t replicas, MeshSnapshot& mesh, TopicDescript
         if (!target) return {ErrorCode::invalid_config, setting + eligible_text(mesh), ErrorReason::replica_count};
         if (!begin_move(topic, index, *target, 0)) {
             return {ErrorCode::invalid_config,
-                    setting + "too many nodes hold partition " + std::to_string(index.value) +
-                        " at the moment; wait until its move has ended (sedge partition moves)",
+                    formatted("{}too many nodes hold partition {} at the moment; wait until its move has ended (sedge "
+                              "partition moves)",
+                              setting, index.value),
                     ErrorReason::replica_count};
         }
     }
@@ -55,16 +56,14 @@ bool ring_fits_mesh(const TopicDescription& topic, const MeshSnapshot& mesh) {
 }
 
 Status grow_partitions(std::uint32_t partitions, MeshSnapshot& mesh, TopicDescription& topic) {
-    const std::string setting = "partitions=" + std::to_string(partitions) + ": ";
+    const std::string setting = formatted("partitions={}: ", partitions);
     if (partitions < topic.partitions) {
         return {ErrorCode::invalid_config,
-                setting + "the topic has " + std::to_string(topic.partitions) +
-                    " partitions, and their number can only grow",
+                formatted("{}the topic has {} partitions, and their number can only grow", setting, topic.partitions),
                 ErrorReason::partition_count};
     }
     if (std::string& grown_from = topic.config.grown_from; partitions > topic.partitions) {
-        grown_from = mesh.notes_growth ? merge_grown_from(grown_from, std::to_string(topic.partitions), partitions)
-                                       : std::string(kNeverGrown);
+        grown_from = merge_grown_from(grown_from, std::to_string(topic.partitions), partitions);
     }
     const bool follows_ring = ring_fits_mesh(topic, mesh);
     // While a node is down, the new partitions of such a topic begin with fewer replicas.
@@ -77,10 +76,9 @@ Status grow_partitions(std::uint32_t partitions, MeshSnapshot& mesh, TopicDescri
         const auto nodes =
             follows_ring ? replicas_of(topic, PartitionIndex{topic.partitions}) : mesh.chooser.place(replicas);
         if (!nodes) {
-            return {
-                ErrorCode::invalid_config,
-                setting + "each partition needs replicas=" + std::to_string(replicas) + ", but " + eligible_text(mesh),
-                ErrorReason::partition_count};
+            return {ErrorCode::invalid_config,
+                    formatted("{}each partition needs replicas={}, but {}", setting, replicas, eligible_text(mesh)),
+                    ErrorReason::partition_count};
         }
         add_partition(topic, *nodes);
     }
@@ -89,10 +87,11 @@ Status grow_partitions(std::uint32_t partitions, MeshSnapshot& mesh, TopicDescri
 
 Status reshape(const TopicChange& change, MeshSnapshot& mesh, TopicDescription& topic) {
     if (change.replicas && *change.replicas < topic.config.required_replicas()) {
-        return {ErrorCode::invalid_config,
-                "replicas=" + std::to_string(*change.replicas) + ": the topic has min_insync=" +
-                    std::to_string(topic.config.min_insync) + ", so it needs at least that many; lower min_insync too",
-                ErrorReason::replica_count};
+        return {
+            ErrorCode::invalid_config,
+            formatted("replicas={}: the topic has min_insync={}, so it needs at least that many; lower min_insync too",
+                      *change.replicas, topic.config.min_insync),
+            ErrorReason::replica_count};
     }
     Status status = change.replicas ? change_replicas(*change.replicas, mesh, topic) : Status{};
     if (status.ok() && change.partitions) status = grow_partitions(*change.partitions, mesh, topic);
@@ -103,8 +102,8 @@ Status check_grown_from(const TopicChange& change, const TopicDescription& topic
     const auto counts = parse_partition_counts(topic.config.grown_from).value_or(PartitionHistory());
     const bool is_set = std::ranges::any_of(change.settings, [](const auto& each) { return each.first == kGrownFrom; });
     if (!is_set || counts.empty() || counts.back() < topic.partitions) return {};
-    return {ErrorCode::invalid_config, "grown_from=" + topic.config.grown_from + ": the topic has " +
-                                           std::to_string(topic.partitions) + " partition(s), and had fewer before"};
+    return {ErrorCode::invalid_config, formatted("grown_from={}: the topic has {} partition(s), and had fewer before",
+                                                 topic.config.grown_from, topic.partitions)};
 }
 
 }  // namespace
@@ -150,9 +149,9 @@ Status apply_topic_change(const TopicChange& change, std::optional<MeshSnapshot>
 
 Status check_min_insync(const TopicConfig& config, std::size_t replicas) {
     if (config.required_replicas() <= replicas) return {};
-    return {ErrorCode::invalid_config, "min_insync=" + std::to_string(config.min_insync) + ": the topic has " +
-                                           std::to_string(replicas) + (replicas == 1 ? " replica" : " replicas") +
-                                           ", so " + std::to_string(replicas) + " is the most"};
+    return {ErrorCode::invalid_config,
+            formatted("min_insync={}: the topic has {}{}, so {} is the most", config.min_insync, replicas,
+                      replicas == 1 ? " replica" : " replicas", replicas)};
 }
 
 }  // namespace sedge::node

@@ -32,7 +32,6 @@ struct MeshSnapshot {
     NodeChooser chooser;
     std::vector<std::string> eligible;              // the nodes that may take replicas, sorted
     std::vector<std::vector<std::string>> in_sync;  // by partition
-    bool notes_growth = false;                      // in grown_from, which older nodes cannot read
 };
 
 // Applying a change twice gives the same as applying it once. After a failure `topic` is unspecified.

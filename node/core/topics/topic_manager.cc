@@ -18,6 +18,7 @@
 #include "schema/topics/mqtt_topics.h"
 #include "schema/topics/topic_level.h"
 #include "schema/topics/topic_settings.h"
+#include "schema/util/format.h"
 #include "schema/util/to_size.h"
 
 namespace sedge::node {
@@ -51,15 +52,13 @@ Status check_shape(const CreateTopicRequest& request, std::size_t data_nodes) {
     if (Status status = check_topic_name(request.topic); !status.ok()) return status;
     if (request.partitions < 1 || request.partitions > limits::kMaxPartitionsPerTopic)
         return {ErrorCode::invalid_config,
-                "partitions=" + std::to_string(request.partitions) + ": wanted 1 to " +
-                    std::to_string(limits::kMaxPartitionsPerTopic),
+                formatted("partitions={}: wanted 1 to {}", request.partitions, limits::kMaxPartitionsPerTopic),
                 ErrorReason::partition_count};
     const std::size_t max_replicas = std::min<std::size_t>(data_nodes, limits::kMaxReplicas);
     if (request.replicas < 1 || request.replicas > max_replicas)
         return {ErrorCode::invalid_config,
-                "replicas=" + std::to_string(request.replicas) + ": this mesh has " + std::to_string(data_nodes) +
-                    (data_nodes == 1 ? " node alive that holds" : " nodes alive that hold") + " data, so " +
-                    std::to_string(max_replicas) + " is the most",
+                formatted("replicas={}: this mesh has {}{} data, so {} is the most", request.replicas, data_nodes,
+                          data_nodes == 1 ? " node alive that holds" : " nodes alive that hold", max_replicas),
                 ErrorReason::replica_count};
     return {};
 }
@@ -167,11 +166,8 @@ void TopicManager::on_create(Now now, const ConnectionId& from, std::uint64_t co
     if (status.ok() && !is_nodes_own && cluster_.has_majority(now) &&
         (is_automatic || chooses_default(request, topic, options_)))
         status = check_choices_are_kept();
-    // A link passes it on, and must not stall at a mesh that is being upgraded.
-    if (cluster_.feature_level() < kFeatureLevel3) topic.config.grown_from = kNeverGrown;
     if (status.ok() && !is_internal)
         status = check_checkpoint_share(from, topic.partitions, topic.config.compacts ? topic.partitions : 0);
-    if (status.ok()) status = check_feature_level(topic, topic);
     if (status.ok()) status = check_register_capacity(from);
     const RoomFor purpose = is_internal || holds_->takes_dead_letters(topic.name) ? RoomFor::sharing : RoomFor::records;
     const std::size_t bytes = kMaxDescriptionBytes + (topic.config.ancestors.empty() ? 0 : kMaxAncestorBytes);
@@ -240,8 +236,8 @@ Status TopicManager::check_partition_limit(const ConnectionId& from, std::uint32
     const std::size_t existing = proposer_.being_created().partitions + catalogue_.partitions();
     const std::size_t most = max_partitions(cluster_.smallest_segment_bytes());
     if (admits(from, {"partitions", most, existing, more}, &Held::partitions)) return {};
-    Status status{ErrorCode::invalid_config, "the nodes take at most " + std::to_string(most) + " partitions; " +
-                                                 std::to_string(existing) + " are there"};
+    Status status{ErrorCode::invalid_config,
+                  formatted("the nodes take at most {} partitions; {} are there", most, existing)};
     limits_.on_rejection(LimitId::partitions, status.message);
     return status;
 }
@@ -261,12 +257,12 @@ Status TopicManager::check_checkpoint_share(const ConnectionId& from, std::uint6
     };
     const std::uint64_t more_bytes = bytes_of({0, more, more_compacted});
     if (admits(from, {"partitions", most_bytes, bytes - more_bytes, more_bytes}, bytes_of)) return {};
-    Status status{ErrorCode::invalid_config,
-                  "the nodes take at most " + std::to_string(most_bytes / kPartitionBytes) + " partitions, or " +
-                      std::to_string(most_bytes / (kPartitionBytes + kCompactedBytes)) +
-                      " compacted ones; there would be " + std::to_string(catalogue_.partitions() + pending + more) +
-                      ", of which " + std::to_string(compacted) +
-                      " are compacted. Delete topics, or start the nodes with larger segments (--segment-bytes)"};
+    Status status{
+        ErrorCode::invalid_config,
+        formatted("the nodes take at most {} partitions, or {} compacted ones; there would be {}, of which {} are "
+                  "compacted. Delete topics, or start the nodes with larger segments (--segment-bytes)",
+                  most_bytes / kPartitionBytes, most_bytes / (kPartitionBytes + kCompactedBytes),
+                  catalogue_.partitions() + pending + more, compacted)};
     limits_.on_rejection(LimitId::partitions, status.message);
     return status;
 }
@@ -330,7 +326,7 @@ TopicId TopicManager::draw_topic_id() {
     do {
         const std::uint64_t halves[2] = {random_.next(), random_.next()};
         std::memcpy(id.bytes.data(), halves, sizeof halves);
-        if (cluster_.feature_level() >= kFeatureLevel4) mark_as_level_4(id);
+        mark_as_level_4(id);
     } while (catalogue_.find(id) != nullptr);
     return id;
 }
@@ -426,7 +422,6 @@ void TopicManager::on_alter(Now now, const ConnectionId& from, std::uint64_t cor
         if (!current || current->deleted) return std::nullopt;
         TopicRegister altered = *current;
         *outcome = apply_change(change, mesh, altered.topic);
-        if (outcome->ok()) *outcome = check_feature_level(current->topic, altered.topic);
         return outcome->ok() && altered != *current ? std::optional(std::move(altered)) : std::nullopt;
     };
     const std::uint32_t before = topic->description.partitions;
@@ -455,49 +450,18 @@ Status TopicManager::apply_change(const TopicChange& change, const std::optional
 }
 
 MeshSnapshot TopicManager::snapshot_for(const Topic& topic) const {
-    MeshSnapshot mesh{
-        NodeChooser(cluster_.membership(), catalogue_), {}, {}, cluster_.feature_level() >= kFeatureLevel3};
+    MeshSnapshot mesh{NodeChooser(cluster_.membership(), catalogue_), {}, {}};
     for (const Member& each : eligible_members(cluster_.membership())) mesh.eligible.push_back(each.facts.name);
     std::ranges::sort(mesh.eligible);
     for (PartitionInfo& each : describer_.placement(topic).partitions) mesh.in_sync.push_back(std::move(each.isr));
     return mesh;
 }
 
-Status TopicManager::check_feature_level(const TopicDescription& before, const TopicDescription& after) const {
-    if (const TopicSetting* setting = setting_of_level(after.config, kFeatureLevel4)) {
-        const std::string what = "keep to the topic setting " + std::string(setting->name);
-        if (Status status = cluster_.check_level(kFeatureLevel4, what); !status.ok()) return status;
-    }
-    const TopicSetting* const newest = setting_of_level(after.config, kFeatureLevel3);
-    if ((newest != nullptr || !after.config.ancestors.empty()) && cluster_.feature_level() < kFeatureLevel3) {
-        if (lowest_feature_level(cluster_.members()) >= kFeatureLevel3)
-            return {ErrorCode::busy, "the mesh is about to reach feature level 3; try again"};
-        std::string name(newest == nullptr ? kRestoredFrom : newest->name);
-        if (newest != nullptr && !newest->kafka_name.empty())
-            name += " (Kafka's " + std::string(newest->kafka_name) + ")";
-        return {ErrorCode::invalid_config, name +
-                                               " is available only after every node has been "
-                                               "upgraded to release 0.3 (see: sedge cluster info)"};
-    }
-    const bool has_new_keys = setting_of_level(after.config, kFeatureLevel2) != nullptr;
-    if ((after.placement == before.placement && !has_new_keys) || cluster_.feature_level() >= kFeatureLevel2) return {};
-    if (lowest_feature_level(cluster_.members()) >= kFeatureLevel2)
-        return {ErrorCode::busy, "the mesh is about to reach feature level 2; try again"};
-    if (has_new_keys) {
-        return {ErrorCode::invalid_config,
-                "compaction and timestamps=append are available only after every node has been upgraded to release "
-                "0.2 (see: sedge cluster info)"};
-    }
-    return {ErrorCode::invalid_config,
-            "the partitions and replicas of a topic can change only after every node has been upgraded to release 0.2 "
-            "(see: sedge cluster info)"};
-}
-
 Status TopicManager::check_capacity_for(const ConnectionId& from, Now now, const TopicDescription& before,
                                         const TopicDescription& after) {
-    Status status = check_feature_level(before, after);
+    Status status;
     const bool grows = after.partitions > before.partitions;
-    if (status.ok() && grows) status = check_partition_limit(from, after.partitions - before.partitions);
+    if (grows) status = check_partition_limit(from, after.partitions - before.partitions);
     if (status.ok() && (grows || (after.config.compacts && !before.config.compacts))) {
         const std::uint64_t compacted = count_compacted_partitions(*catalogue_.find(before.id));
         status = check_checkpoint_share(from, after.partitions - before.partitions,

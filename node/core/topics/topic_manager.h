@@ -75,7 +75,6 @@ class TopicManager final : public Part, public ProblemSource {
     // For so many more partitions, and so many more that are compacted, old or new.
     Status check_checkpoint_share(const ConnectionId& from, std::uint64_t more, std::uint64_t more_compacted);
     Status check_register_capacity(const ConnectionId& from);
-    Status check_feature_level(const TopicDescription& before, const TopicDescription& after) const;
     Status check_capacity_for(const ConnectionId& from, Now now, const TopicDescription& before,
                               const TopicDescription& after);
     // Whether a new topic that names no number of replicas gets an automatic one.

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "node/core/base/errors.h"
-#include "node/core/base/feature_level.h"
 #include "node/core/base/mesh_limits.h"
 
 namespace sedge::node {
@@ -49,7 +48,7 @@ void TopicProposer::propose(Now now, const ConnectionId& from, std::uint64_t cor
 void TopicProposer::notice_pause(Now now) {
     const std::uint64_t before_ms = std::exchange(ran_ms_, now.monotonic_ms);
     const bool may_have_been_dead = before_ms != 0 && now.monotonic_ms > before_ms + kLongPauseMs;
-    if (may_have_been_dead && !cluster_.is_alone() && cluster_.feature_level() >= kFeatureLevel2) ++pauses_;
+    if (may_have_been_dead && !cluster_.is_alone()) ++pauses_;
 }
 
 // A retirement does not wait for the word of a node that seems dead. After a pause, that node serves its queued

@@ -50,7 +50,6 @@ Status VoterLookups::compare_topic(const std::string& name, const RegisterValue&
 }
 
 void VoterLookups::reject_as_missing(Now now, const ConnectionId& to, std::uint64_t correlation_id, Status status) {
-    if (!listing_.is_possible()) return responder_.reject(to, correlation_id, std::move(status));
     if (rejections_.size() >= mesh_limits::kMaxForwarded)
         return responder_.reject(to, correlation_id,
                                  {ErrorCode::busy, "too many requests wait for the voters; try again"});

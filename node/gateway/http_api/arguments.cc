@@ -6,6 +6,7 @@
 #include "node/gateway/http_api/http_message.h"
 #include "schema/text/ascii.h"
 #include "schema/util/closest_name.h"
+#include "schema/util/format.h"
 #include "schema/util/quantity.h"
 
 namespace sedge::gateway {
@@ -135,7 +136,7 @@ std::optional<std::uint64_t> Arguments::number(std::string_view name, std::uint6
     if (!given) return std::nullopt;
     const auto value = parse_whole_number(*given);
     if (value && *value >= least && *value <= most) return value;
-    refuse(name, "must be a whole number from " + std::to_string(least) + " to " + std::to_string(most));
+    refuse(name, formatted("must be a whole number from {} to {}", least, most));
     return least;
 }
 

@@ -11,6 +11,7 @@
 #include "node/gateway/http_api/routes.h"
 #include "node/gateway/session/fetching.h"
 #include "schema/batch/batch_assembly.h"
+#include "schema/util/format.h"
 
 namespace sedge::gateway {
 namespace {
@@ -127,9 +128,9 @@ void RecordRead::on_topic(const TopicInfo& topic, PartitionList partitions) {
         for (const PartitionOffset& each : named) partitions.push_back(each.partition);
     }
     if (partitions.size() > http_limits::kMaxReadPartitions) {
-        return call_.fail({ErrorCode::bad_request, "a read covers at most " +
-                                                       std::to_string(http_limits::kMaxReadPartitions) +
-                                                       " partitions; choose one with 'partition'"});
+        return call_.fail(
+            {ErrorCode::bad_request, formatted("a read covers at most {} partitions; choose one with 'partition'",
+                                               http_limits::kMaxReadPartitions)});
     }
     for (const PartitionIndex each : partitions) {
         const PartitionInfo& described = topic.partitions[each.value];
@@ -331,7 +332,7 @@ bool RecordRead::take_record(Source& source, Offset offset, const RecordView& re
 // A lasting error outweighs a passing one.
 void RecordRead::note_failure(const Source& source, const Status& status) {
     if (!failure_.ok() && !is_retriable(failure_.code)) return;
-    failure_ = {status.code, "partition " + std::to_string(source.progress.partition.value) + ": " + status.message};
+    failure_ = {status.code, formatted("partition {}: {}", source.progress.partition.value, status.message)};
 }
 
 // After a passing error the other partitions' records are still returned, because the cursor has not moved past any

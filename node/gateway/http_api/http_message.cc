@@ -2,6 +2,8 @@
 
 #include <charconv>
 
+#include "schema/util/format.h"
+
 namespace sedge::gateway {
 namespace {
 
@@ -42,7 +44,7 @@ std::optional<std::string_view> HttpHead::field(std::string_view name) const {
 }
 
 std::string render_head(const HttpResponse& response, bool closes) {
-    std::string out = "HTTP/1.1 " + std::to_string(response.status) + " ";
+    std::string out = formatted("HTTP/1.1 {} ", response.status);
     out.append(reason_phrase(response.status)).append("\r\nContent-Type: ").append(response.content_type);
     out.append("\r\nContent-Length: ").append(std::to_string(response.body.size()));
     out.append("\r\nCache-Control: no-store\r\n").append(closes ? "Connection: close\r\n" : "");
@@ -105,7 +107,6 @@ std::optional<std::string> percent_decoded(std::string_view text, bool is_query)
 }
 
 std::string percent_encoded(std::string_view bytes) {
-    constexpr std::string_view kDigits = "0123456789ABCDEF";
     std::string text;
     for (const char each : bytes) {
         const auto byte = static_cast<unsigned char>(each);
@@ -113,7 +114,7 @@ std::string percent_encoded(std::string_view bytes) {
         if (is_letter || std::string_view("0123456789-._~/").find(each) != std::string_view::npos) {
             text.push_back(each);
         } else {
-            text.append({'%', kDigits[byte >> 4U], kDigits[byte & 0xFU]});
+            text += formatted("%{:02X}", byte);
         }
     }
     return text;

@@ -8,6 +8,7 @@
 #include "node/gateway/http_api/json_views.h"
 #include "node/gateway/http_api/refusal_page.h"
 #include "schema/text/ascii.h"
+#include "schema/text/base64.h"
 #include "schema/text/json_record.h"
 
 namespace sedge::gateway {
@@ -146,7 +147,6 @@ void HttpSession::dispatch() {
     admit();
 }
 
-// Release 0.1 sent exactly these fields, and closed the connection.
 void HttpSession::serve_monitoring() {
     closes_ = true;
     write_response(head().is_read() ? environment_.monitoring_page(head().path) : only_get());

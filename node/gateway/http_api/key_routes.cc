@@ -6,6 +6,7 @@
 #include "schema/keys/key_writes.h"
 #include "schema/keys/last_value_table.h"
 #include "schema/text/ascii.h"
+#include "schema/util/format.h"
 #include "schema/util/printable.h"
 #include "schema/util/quantity.h"
 #include "schema/util/utf8.h"
@@ -19,7 +20,7 @@ constexpr std::size_t kMaxPlainValueBytes = 64U << 10U;
 
 ByteView key_of(ApiCall& call) { return as_bytes(call.request().path_values.back()); }
 
-std::string entity_tag_of(Offset offset) { return "\"" + std::to_string(offset.value) + "\""; }
+std::string entity_tag_of(Offset offset) { return formatted("\"{}\"", offset.value); }
 
 // A proxy that compresses makes the tag weak. A person at a shell leaves out the quotes.
 std::optional<Offset> offset_of_tag(std::string_view tag) {

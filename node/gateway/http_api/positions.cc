@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "schema/text/parse_time.h"
+#include "schema/util/format.h"
 #include "schema/util/quantity.h"
 
 namespace sedge::gateway {
@@ -113,9 +114,8 @@ Isolation parse_isolation(ApiCall& call) {
 
 Status check_partition(const TopicInfo& topic, PartitionIndex partition) {
     if (partition.value < topic.partitions.size()) return {};
-    return {ErrorCode::unknown_partition, "topic '" + topic.name + "' has no partition " +
-                                              std::to_string(partition.value) + "; its last one is " +
-                                              std::to_string(topic.partitions.size() - 1)};
+    return {ErrorCode::unknown_partition, formatted("topic '{}' has no partition {}; its last one is {}", topic.name,
+                                                    partition.value, topic.partitions.size() - 1)};
 }
 
 void choose_partitions(ApiCall& call, std::string_view topic, std::optional<Operation> operation,
@@ -153,10 +153,9 @@ void check_not_beyond_end(ApiCall& call, std::string_view topic, const OffsetLis
     const auto compare = [&call, offsets, then = std::move(then)](const OffsetList& ends) {
         for (std::size_t i = 0; i < ends.size(); ++i) {
             if (offsets[i].offset <= ends[i].offset) continue;
-            return call.fail({ErrorCode::offset_out_of_range, "offset " + std::to_string(offsets[i].offset.value) +
-                                                                  " is beyond the end of partition " +
-                                                                  std::to_string(ends[i].partition.value) + ", " +
-                                                                  std::to_string(ends[i].offset.value)});
+            return call.fail({ErrorCode::offset_out_of_range,
+                              formatted("offset {} is beyond the end of partition {}, {}", offsets[i].offset.value,
+                                        ends[i].partition.value, ends[i].offset.value)});
         }
         then();
     };

@@ -15,6 +15,7 @@
 #include "schema/msgpack.h"
 #include "schema/topics/partitioner.h"
 #include "schema/topics/topic_settings.h"
+#include "schema/util/format.h"
 #include "schema/util/quantity.h"
 
 namespace sedge::gateway {
@@ -140,9 +141,9 @@ Status RecordWrite::pack(const std::vector<std::size_t>& records, std::size_t ma
         builder.add(record.timestamp_ms, record.key, record.value, record.headers);
         packed.push_back(index);
         if (builder.size_bytes() <= max_batch_bytes) continue;
-        return {ErrorCode::record_too_large, "record " + std::to_string(index + 1) +
-                                                 " exceeds the topic's max_batch_bytes, " +
-                                                 format_size_bytes(max_batch_bytes) + "; nothing was stored"};
+        return {ErrorCode::record_too_large,
+                formatted("record {} exceeds the topic's max_batch_bytes, {}; nothing was stored", index + 1,
+                          format_size_bytes(max_batch_bytes))};
     }
     lane.batches.push_back({builder.finish(), std::move(packed)});
     return {};

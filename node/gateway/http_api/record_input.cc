@@ -4,6 +4,7 @@
 #include "schema/limits.h"
 #include "schema/text/escapes.h"
 #include "schema/text/line_splitter.h"
+#include "schema/util/format.h"
 #include "schema/util/quantity.h"
 #include "schema/util/utf8.h"
 
@@ -35,7 +36,7 @@ class RecordCollector {
     Status add_document(const JsonNode& document);
     Status add_object(const JsonNode& node);
     Status refuse_record(const std::string& why) const {
-        return {ErrorCode::bad_request, "record " + std::to_string(records_.size() + 1) + ": " + why};
+        return {ErrorCode::bad_request, formatted("record {}: {}", records_.size() + 1, why)};
     }
 
     const RecordInput& input_;
@@ -49,16 +50,16 @@ Status RecordCollector::add(JsonRecord record) {
     if (!record.key) record.key = input_.key;
     record.headers.insert(record.headers.end(), input_.headers.begin(), input_.headers.end());
     if (record.headers.size() > limits::kMaxVersion2Headers) {
-        return refuse_record("a record has at most " + std::to_string(limits::kMaxVersion2Headers) + " headers");
+        return refuse_record(formatted("a record has at most {} headers", limits::kMaxVersion2Headers));
     }
     // The query's key and headers are copied into every record, so the size of the body is no bound.
     bytes_ += (record.key ? record.key->size() : 0) + (record.value ? record.value->size() : 0);
     for (const auto& header : record.headers)
         bytes_ += sizeof header + header.first.size() + (header.second ? header.second->size() : 0);
     if (records_.size() == http_limits::kMaxRecords || bytes_ > 2 * http_limits::kMaxBodyBytes) {
-        return {ErrorCode::record_too_large, "a request has at most " + std::to_string(http_limits::kMaxRecords) +
-                                                 " records, of " + format_size_bytes(2 * http_limits::kMaxBodyBytes) +
-                                                 " with their keys and headers; send several requests"};
+        return {ErrorCode::record_too_large,
+                formatted("a request has at most {} records, of {} with their keys and headers; send several requests",
+                          http_limits::kMaxRecords, format_size_bytes(2 * http_limits::kMaxBodyBytes))};
     }
     records_.push_back(std::move(record));
     return {};
@@ -68,10 +69,7 @@ Status RecordCollector::add_text(std::string_view body) {
     LineSplitter lines(SIZE_MAX, input_.delimiter.value_or("\n"));
     lines.append(without_byte_order_marks(body));
     lines.finish();
-    if (lines.is_misencoded()) {
-        return {ErrorCode::bad_request,
-                "the body begins as " + std::string(lines.encoding()) + ", but is not valid in that encoding"};
-    }
+    if (lines.is_utf16()) return {ErrorCode::bad_request, "line 1 " + not_utf8(true)};
     Status status = input_.format == RecordInput::Format::lines ? add_lines(lines) : add_json(lines);
     if (!status.ok() && !note_.empty()) status.message += "; " + note_;
     return status;
@@ -105,8 +103,7 @@ Status RecordCollector::add_json(LineSplitter& lines) {
         const auto document = parse_json(line, http_limits::kMaxJsonValues);
         if (!document.ok() && records_.empty()) break;
         if (!document.ok()) {
-            return {ErrorCode::bad_request,
-                    "line " + std::to_string(number) + " is not JSON " + document.status().message};
+            return {ErrorCode::bad_request, formatted("line {} is not JSON {}", number, document.status().message)};
         }
         if (Status status = add_document(*document); !status.ok()) return status;
     }
@@ -138,8 +135,8 @@ RecordInput read_record_input(Arguments& arguments) {
         input.delimiter = unescaped_delimiter(*delimiter);
         if (format == "raw") arguments.refuse("delimiter", "needs input=lines or input=json");
         if (delimiter->empty() || input.delimiter->size() > http_limits::kMaxDelimiterBytes)
-            arguments.refuse("delimiter", "must have 1 to " + std::to_string(http_limits::kMaxDelimiterBytes) +
-                                              " bytes, such as \\r");
+            arguments.refuse("delimiter",
+                             formatted("must have 1 to {} bytes, such as \\r", http_limits::kMaxDelimiterBytes));
     }
     if (const auto key = arguments.text("key")) input.key = *key;
     for (const std::string_view header : arguments.texts("header")) {

@@ -2,6 +2,7 @@
 #include "node/gateway/http_api/api_call.h"
 #include "node/gateway/http_api/http_limits.h"
 #include "node/gateway/http_api/routes.h"
+#include "schema/util/format.h"
 
 namespace sedge::gateway {
 namespace {
@@ -23,8 +24,7 @@ std::optional<std::string_view> read_new_password(ApiCall& call) {
     if (!password) return std::nullopt;
     const bool is_one_line = password->find_first_of(std::string_view("\r\n\0", 3)) == std::string_view::npos;
     if (password->size() > http_limits::kMaxPasswordBytes || !is_one_line) {
-        arguments.refuse("password",
-                         "must be one line of at most " + std::to_string(http_limits::kMaxPasswordBytes) + " bytes");
+        arguments.refuse("password", formatted("must be one line of at most {} bytes", http_limits::kMaxPasswordBytes));
     }
     if (!password->empty() && !call.request().peer.is_private()) {
         arguments.refuse("password",

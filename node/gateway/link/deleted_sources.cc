@@ -123,9 +123,7 @@ void DeletedSources::ask_receiver(Moment& moment) {
         if (!moment.has_reached(question_trouble_.due_ms())) return;
         const PartitionIndex partition{static_cast<std::uint32_t>(log - deleted.logs.begin())};
         const std::string target = route_.target_of(deleted.name);
-        RequestBody request = OriginHistoryRequest{target, partition, {source_tag(id, partition)}};
-        if (route_.receiver.is_release_0_2)
-            request = OriginCursorsRequest{target, partition, route_.source.mesh_id, deleted.name};
+        const RequestBody request = OriginHistoryRequest{target, partition, {source_tag(id, partition)}};
         return question_.start(
             request, [this, topic = id, partition](const Reply& reply) { on_cursors(topic, partition, reply); });
     }
@@ -142,7 +140,6 @@ void DeletedSources::on_cursors(const TopicId& id, PartitionIndex partition, con
         !deleted->second.logs[partition.value].is_in_doubt())
         return;
     ReceiverHistory history;
-    if (const auto* old = std::get_if<OriginCursorsResponse>(&reply.body)) history = ReceiverHistory(*old);
     if (const auto* told = std::get_if<OriginHistoryResponse>(&reply.body)) history = ReceiverHistory(*told);
     history.keep_own(route_, id, {});
     const std::vector<EpochEnd> epochs = history.epochs_of(source_tag(id, partition));

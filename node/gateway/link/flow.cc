@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "schema/topics/topic_pattern.h"
+#include "schema/util/format.h"
 
 namespace sedge::gateway::link {
 namespace {
@@ -109,8 +110,8 @@ void Flow::adopt(std::uint64_t now_ms, const std::vector<ListedTopic>& listed, s
         const std::size_t added = info.partitions - std::min<std::size_t>(had, info.partitions);
         if (partitions + added > limits::kMaxLinkPartitions) {
             leave_out(info.name, "too_many_partitions",
-                      "a link copies at most " + std::to_string(limits::kMaxLinkPartitions) + " partitions; copy '" +
-                          info.name + "' with another link");
+                      formatted("a link copies at most {} partitions; copy '{}' with another link",
+                                limits::kMaxLinkPartitions, info.name));
             continue;
         }
         partitions += added;

@@ -127,7 +127,6 @@ void Link::follow_connection() {
     }
     const bool is_other_mesh = !far_.mesh_id.empty() && far_.mesh_id != uplink_.far_mesh();
     far_.mesh_id = uplink_.far_mesh();
-    far_.is_release_0_2 = uplink_.is_release_0_2();
     for (std::optional<Flow>& flow : flows_) {
         if (!flow) continue;
         if (is_other_mesh) flow->forget_topics();

@@ -16,7 +16,7 @@ class LinkNotes {
         if (is_noting() || (memory == last_ && !moment.has_reached(due_ms_))) return;
         last_ = memory;
         call_.start(NoteLinkRequest{link_.name, link_.id, std::move(memory)}, [this](const Reply& reply) {
-            // The mesh has an older node, or no space.
+            // The mesh has no space.
             const bool lasts = reply.status().code == ErrorCode::invalid_config;
             due_ms_ = reply.now_ms + (lasts                      ? tuning_.audit_ms
                                       : reply.error() != nullptr ? tuning_.max_retry_ms

@@ -35,7 +35,7 @@ void ReceiverWriter::poll(Moment& moment, const PartitionCopies& copies) {
         const std::uint64_t max_bytes = piece_bytes();
         const auto next =
             std::ranges::min_element(ready, {}, [&](const auto& copy) { return FairQueue::rank(*copy, max_bytes); });
-        const std::shared_ptr<PartitionCopy> copy = *next;
+        const std::shared_ptr<PartitionCopy>& copy = *next;
         if (auto piece = copy->take_piece(moment.now_ms(), max_bytes, work_bytes))
             send(moment.now_ms(), copy, std::move(*piece));
         else if (copy->pair().growth.is_ahead() || copy->stage() == PartitionCopy::Stage::cursor)

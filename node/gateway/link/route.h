@@ -19,9 +19,7 @@ namespace sedge::gateway::link {
 struct MeshEnd {
     RequestChannel& channel;
     Side side;
-    std::string mesh_id{};  // empty until the mesh has responded
-    // Its partitions do not tell their history, and repeat their epochs after a disk was put back.
-    bool is_release_0_2 = false;
+    std::string mesh_id{};    // empty until the mesh has responded
     bool is_watched = false;  // a TopicWatch tells of its changes
 };
 
@@ -50,12 +48,10 @@ struct LinkRoute {
     // Whether a topic of this priority ignores the rounds.
     bool goes_at_once(std::uint32_t priority) const { return link.every_ms == 0 || priority > link.priority; }
     // Otherwise the pieces are cut without the other keys.
-    bool does_source_filter() const { return !source.is_release_0_2 && source.side != Side::system; }
-    // Of the partial cursors. Release 0.2 and other systems know only the cursor under the topic's own id.
+    bool does_source_filter() const { return source.side != Side::system; }
+    // Of the partial cursors. Other systems know only the cursor under the topic's own id.
     std::uint32_t cursor_mark() const {
-        const bool has_marks =
-            remote_kind_of(link) == RemoteKind::sedge && !source.is_release_0_2 && !receiver.is_release_0_2;
-        return !has_marks ? 0 : is_pull() ? kPullMark : kPushMark;
+        return remote_kind_of(link) != RemoteKind::sedge ? 0 : is_pull() ? kPullMark : kPushMark;
     }
     // MQTT has no compression, and a piece's size must be that on the line.
     Codec codec() const {

@@ -6,6 +6,7 @@
 
 #include "schema/keys/partition_counts.h"
 #include "schema/topics/topic_settings.h"
+#include "schema/util/format.h"
 #include "schema/util/next_multiple.h"
 
 namespace sedge::gateway::link {
@@ -191,9 +192,7 @@ void TopicCopy::create_target(bool with_retention) {
     pair_->target_partitions = 0;
     set_ancestors(pair_->target_ancestors, {});
     CreateTopicRequest request{pair_->target, pair_->source_partitions, kDefaultReplicas, {}};
-    for (const auto& [key, value] : config_) {
-        if (key != kGrownFrom || !route_.receiver.is_release_0_2) request.config.emplace_back(key, value);
-    }
+    for (const auto& [key, value] : config_) request.config.emplace_back(key, value);
     // The target keeps its records for as long as the source does, or for its mesh's default if that is longer.
     if (with_retention && !retention_.empty())
         request.config.insert(request.config.end(), {{"retention", retention_}, {kAutomatic, "retention"}});
@@ -241,23 +240,20 @@ void TopicCopy::on_target(const TopicInfo& target) {
 
 void TopicCopy::find_earlier_copy(std::uint32_t partition, std::uint32_t target_partitions) {
     const PartitionIndex index{partition};
-    RequestBody request = OriginHistoryRequest{pair_->target, index};
-    if (route_.receiver.is_release_0_2)
-        request = OriginCursorsRequest{pair_->target, index, route_.source.mesh_id, pair_->source};
-    pairing_.start(request, [this, partition, target_partitions](const Reply& reply) {
-        if (reply.error() != nullptr) return on_topic_reply(reply);
-        const auto* cursors = std::get_if<OriginCursorsResponse>(&reply.body);
-        if (cursors != nullptr ? std::ranges::count(cursors->origins, pair_->source_id, &OriginInfo::topic_id) != 0
-                               : std::get<OriginHistoryResponse>(reply.body).has_copies)
-            return adopt_target(target_partitions);
-        if (partition + 1 < target_partitions) return find_earlier_copy(partition + 1, target_partitions);
-        pairing_trouble_.on_stall(
-            reply.now_ms, "partitions_differ",
-            "'" + pair_->source + "' has " + std::to_string(pair_->source_partitions) + " partition(s) in " +
-                name_of(route_.source.side) + ", but '" + pair_->target + "' has " + std::to_string(target_partitions) +
-                " in " + name_of(route_.receiver.side) +
-                "; add partitions to the smaller one with `sedge topic alter`, or choose another target with --as");
-    });
+    pairing_.start(OriginHistoryRequest{pair_->target, index},
+                   [this, partition, target_partitions](const Reply& reply) {
+                       if (reply.error() != nullptr) return on_topic_reply(reply);
+                       if (std::get<OriginHistoryResponse>(reply.body).has_copies)
+                           return adopt_target(target_partitions);
+                       if (partition + 1 < target_partitions)
+                           return find_earlier_copy(partition + 1, target_partitions);
+                       pairing_trouble_.on_stall(
+                           reply.now_ms, "partitions_differ",
+                           formatted("'{}' has {} partition(s) in {}, but '{}' has {} in {}; add partitions to the "
+                                     "smaller one with `sedge topic alter`, or choose another target with --as",
+                                     pair_->source, pair_->source_partitions, name_of(route_.source.side),
+                                     pair_->target, target_partitions, name_of(route_.receiver.side)));
+                   });
 }
 
 void TopicCopy::adopt_target(std::uint32_t target_partitions) {
@@ -270,7 +266,7 @@ void TopicCopy::adopt_target(std::uint32_t target_partitions) {
     AlterTopicRequest request{pair_->target, {{"partitions", wanted}}};
     std::string grown_from;
     for (const auto& [key, value] : config_) {
-        if (key != kGrownFrom || route_.receiver.is_release_0_2) continue;
+        if (key != kGrownFrom) continue;
         grown_from = merge_grown_from(value, target_grown_from_, described);
         request.config.emplace_back(key, grown_from);
     }
@@ -286,7 +282,7 @@ void TopicCopy::adopt_target(std::uint32_t target_partitions) {
 // Both topics order a key's records alike only if the target knows every number of partitions that has placed them.
 void TopicCopy::pass_on_growth() {
     pairing_trouble_.on_success();
-    if (!pair_->is_source_compacted || route_.receiver.side == Side::system || route_.receiver.is_release_0_2) return;
+    if (!pair_->is_source_compacted || route_.receiver.side == Side::system) return;
     searched_partitions_ = std::max(searched_partitions_, pair_->source_partitions);
     if (searched_partitions_ < pair_->target_partitions && !has_lost_growth_) return look_for_lost_growth();
     std::string counts = std::to_string(partitions_.size());
@@ -330,10 +326,6 @@ bool TopicCopy::has_finished_round() const {
 LinkTopicStatus TopicCopy::status(std::uint64_t now_ms, std::uint64_t wall_ms) const {
     LinkTopicStatus status{pair_->source, pair_->target, route_.is_pull(), pair_->source_id};
     for (const auto& copy : partitions_) copy->add_to(status, now_ms, wall_ms);
-    const bool has_old_side = route_.source.is_release_0_2 || route_.receiver.is_release_0_2;
-    const std::vector<std::string>& way_back = route_.is_pull() ? route_.link.push : route_.link.pull;
-    status.may_diverge = has_old_side && pair_->is_source_compacted && link_matches(way_back, pair_->target) &&
-                         route_.target_of(pair_->target) == pair_->source;
     // A partition's error is often only a consequence of these.
     if (rival_stall_) status.stall = rival_stall_;
     if (auto stall = pairing_trouble_.stall(now_ms)) status.stall = std::move(stall);

@@ -7,7 +7,7 @@ namespace sedge::gateway::link {
 
 bool TopicWatch::poll(Moment& moment, const std::vector<std::string>& targets,
                       const std::vector<std::string>& patterns) {
-    if (is_unknown_ || mesh_.side == Side::system || (mesh_.side == Side::local && targets.empty())) return false;
+    if (mesh_.side == Side::system || (mesh_.side == Side::local && targets.empty())) return false;
     if (call_.is_pending() && !watches_all_ && targets != targets_) {
         call_.cancel();
         state_ = std::max<std::uint64_t>(state_, 1);
@@ -34,8 +34,6 @@ void TopicWatch::on_reply(const Reply& reply) {
         state_ = std::max<std::uint64_t>(response->state, 1);
         return trouble_.on_success();
     }
-    // Such a node runs an earlier release, and is left to the surveys and the hourly audit.
-    is_unknown_ = reply.status().code == ErrorCode::unknown_api;
     state_ = std::max<std::uint64_t>(state_, 1);
     trouble_.on_error(reply.now_ms, mesh_.side, reply.status());
 }
@@ -44,7 +42,7 @@ void TopicWatch::on_disconnect() {
     call_.cancel();
     trouble_.on_success();
     state_ = 0;
-    mesh_.is_watched = is_unknown_ = false;
+    mesh_.is_watched = false;
 }
 
 }  // namespace sedge::gateway::link

@@ -30,7 +30,7 @@ class TopicWatch {
     Trouble trouble_;
     std::vector<std::string> targets_;  // of the pending request
     std::uint64_t state_ = 0;           // 0: nothing has been read before the pending request
-    bool watches_all_ = false, has_changed_ = false, is_unknown_ = false;
+    bool watches_all_ = false, has_changed_ = false;
 };
 
 }  // namespace sedge::gateway::link

@@ -37,9 +37,7 @@ void Trouble::on_stall(std::uint64_t now_ms, std::string reason, std::string mes
 void Trouble::on_error(std::uint64_t now_ms, Side side, const Status& error) {
     if (error.code == ErrorCode::unsupported_version || error.code == ErrorCode::unknown_api) {
         return on_stall(now_ms, side == Side::far ? "remote_too_old" : "unsupported_version",
-                        name_of(side) +
-                            " has a node that is too old: a link needs release 0.2, and a mesh that filters for it "
-                            "0.3; upgrade its nodes");
+                        name_of(side) + " has a node that is too old: a link needs release 0.4; upgrade its nodes");
     }
     std::string reason(to_string(error.code));
     std::string message =

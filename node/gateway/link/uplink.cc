@@ -42,7 +42,6 @@ void Uplink::receive(Moment& moment, const std::string& own_mesh) {
     if ((is_ready_ || greeting_) && moment.has_reached(dialled_ms_ + flapping_.probation_ms())) stall_.reset();
     if (!greeting_) return;
     far_mesh_ = std::get<HelloResponse>(*greeting_).mesh_id;
-    is_release_0_2_ = std::get<HelloResponse>(*greeting_).software.starts_with("sedge 0.2.");
     greeting_.reset();
     is_ready_ = true;
 }
@@ -85,6 +84,11 @@ void Uplink::on_hello(const Reply& reply) {
     if (!is_ready_ || reply.error() == nullptr) greeting_ = reply.body;
 }
 
+static bool is_before_release_0_4(std::string_view software) {
+    return software.starts_with("sedge 0.1.") || software.starts_with("sedge 0.2.") ||
+           software.starts_with("sedge 0.3.");
+}
+
 std::optional<LinkStall> Uplink::check_far_side(const std::string& own_mesh) const {
     const auto* hello = greeting_ ? std::get_if<HelloResponse>(&*greeting_) : nullptr;
     if (const auto* error = greeting_ ? std::get_if<ErrorResponse>(&*greeting_) : nullptr)
@@ -97,10 +101,10 @@ std::optional<LinkStall> Uplink::check_far_side(const std::string& own_mesh) con
     if (hello->mesh_id == own_mesh) {
         return LinkStall{"own_mesh", address() + " is a node of this mesh; a link needs the address of another mesh"};
     }
-    if (hello->max_version < 2) {
+    if (is_before_release_0_4(hello->software)) {
         return LinkStall{"remote_too_old", "the node at " + address() + " runs " +
                                                std::string(excerpt(hello->software)) +
-                                               ", which cannot serve a link; upgrade the far mesh"};
+                                               ", and a link needs release 0.4; upgrade the far mesh"};
     }
     return std::nullopt;
 }

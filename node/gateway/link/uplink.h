@@ -45,7 +45,6 @@ class Uplink {
     bool awaits_response(std::uint64_t now_ms) const;
     bool is_ready() const { return is_ready_; }
     const std::string& far_mesh() const { return far_mesh_; }
-    bool is_release_0_2() const { return is_release_0_2_; }
     std::uint64_t round_trip_ms() const { return round_trip_ms_; }
     // These times are monotonic.
     std::optional<std::uint64_t> last_response_ms() const { return last_response_ms_; }
@@ -71,7 +70,6 @@ class Uplink {
     bool is_ready_ = false;
     DialAs dials_as_ = DialAs::user;
     std::string far_mesh_;
-    bool is_release_0_2_ = false;
 
     std::map<std::uint64_t, std::uint64_t> due_ms_;  // of each response, by correlation id
     std::uint64_t bytes_moved_ = 0;

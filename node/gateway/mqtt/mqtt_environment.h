@@ -88,7 +88,6 @@ struct MqttCounters {
     std::uint64_t unstored_messages = 0;  // of QoS 0, which were only relayed
     std::uint64_t early_deliveries = 0;   // see delivers_early
     std::uint64_t gaps = 0;               // that subscribers have skipped
-    std::uint64_t unfenced_moves = 0;     // to new rules or partitions, while a node ran an older release
     std::uint64_t received_bytes = 0, sent_bytes = 0;
     // At present. The sessions and the retained messages are those of the whole mesh.
     std::uint64_t connections = 0;
@@ -114,8 +113,6 @@ class MqttEnvironment {
     virtual ~MqttEnvironment() = default;
 
     virtual MqttTime now() = 0;
-    // Whether the mesh has agreed on feature level 4, at which all leaders enforce fences.
-    virtual bool are_writes_fenced() = 0;
     // A CONNECT has arrived. Respond with MqttBroker::on_login(), also if there is nothing to check.
     virtual void authenticate(ConnectionNumber connection, std::optional<std::string_view> user,
                               std::optional<std::string_view> password) = 0;

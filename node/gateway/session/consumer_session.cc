@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "schema/batch/batch_assembly.h"
+#include "schema/util/format.h"
 
 namespace sedge::gateway {
 namespace {
@@ -156,8 +157,8 @@ bool ConsumerSession::read_from_front(Partition& partition) {
     const auto& [first, batch] = buffered_.front();
     const BatchHeader& header = batch.header;
     const auto skip_rest = [&, &ticket = first](const std::string& cause) {
-        on_discontinuity("skipped a batch at offset " + std::to_string(header.base_offset.value) + " of " +
-                         options_.topic + "/" + std::to_string(ticket.partition.value) + ": " + cause);
+        on_discontinuity(formatted("skipped a batch at offset {} of {}/{}: {}", header.base_offset.value,
+                                   options_.topic, ticket.partition.value, cause));
         return false;
     };
     if (!reader_) {

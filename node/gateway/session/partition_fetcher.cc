@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "node/gateway/session/fetching.h"
+#include "schema/util/format.h"
 
 namespace sedge::gateway {
 namespace {
@@ -114,19 +115,17 @@ void PartitionFetcher::finish_search() {
     search_.reset();
     if (position_->next >= old) return;
     owner_.on_position(partition_.partition, *position_);
-    owner_.on_discontinuity("the log of " + name() +
-                            " no longer has the records that were read; continuing at offset " +
-                            std::to_string(position_->next.value) + " instead of " + std::to_string(old.value));
+    owner_.on_discontinuity(
+        formatted("the log of {} no longer has the records that were read; continuing at offset {} instead of {}",
+                  name(), position_->next.value, old.value));
 }
 
 void PartitionFetcher::skip_to(Offset next, std::string_view cause) {
-    owner_.on_discontinuity("skipped offsets " + std::to_string(position_->next.value) + " to " +
-                            std::to_string(next.value - 1) + " of " + name() + ": " + std::string(cause));
+    owner_.on_discontinuity(
+        formatted("skipped offsets {} to {} of {}: {}", position_->next.value, next.value - 1, name(), cause));
     position_ = ReadPosition{next};
 }
 
-std::string PartitionFetcher::name() const {
-    return std::string(topic_) + "/" + std::to_string(partition_.partition.value);
-}
+std::string PartitionFetcher::name() const { return formatted("{}/{}", topic_, partition_.partition.value); }
 
 }  // namespace sedge::gateway

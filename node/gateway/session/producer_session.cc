@@ -6,6 +6,7 @@
 
 #include "schema/topics/partitioner.h"
 #include "schema/topics/topic_settings.h"
+#include "schema/util/format.h"
 
 namespace sedge::gateway {
 namespace {
@@ -36,9 +37,9 @@ void ProducerSession::add(RecordView& record, std::string_view writer, std::uint
     }
     if (kBatchHeaderBytes + BatchQueue::packed_bytes(record) > limits::kMaxBatchBytes ||
         record.headers.size() >= limits::kMaxVersion2Headers) {
-        count_oversized("no topic takes batches of more than " + std::to_string(limits::kMaxBatchBytes) +
-                        " bytes, header included, or records of " + std::to_string(limits::kMaxVersion2Headers) +
-                        " headers");
+        count_oversized(
+            formatted("no topic takes batches of more than {} bytes, header included, or records of {} headers",
+                      limits::kMaxBatchBytes, limits::kMaxVersion2Headers));
         if (tag != 0) on_outcome_(tag, {ErrorCode::record_too_large, counters_.last_oversize_cause});
         return;
     }
@@ -195,8 +196,8 @@ std::optional<Stall> ProducerSession::stall() const {
         keep_oldest(oldest, partition.retry().stall());
         if (!partition.is_sending()) continue;
         keep_oldest(oldest,
-                    Stall{partition.sent_ms, "a write to partition " + std::to_string(partition.partition().value) +
-                                                 " waits for a disk or for other nodes"});
+                    Stall{partition.sent_ms, formatted("a write to partition {} waits for a disk or for other nodes",
+                                                       partition.partition().value)});
     }
     return oldest;
 }

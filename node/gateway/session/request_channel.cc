@@ -3,37 +3,13 @@
 #include <utility>
 
 namespace sedge::gateway {
-namespace {
-
-bool names_isolation(const RequestBody& request) {
-    const auto* fetch = std::get_if<FetchRequest>(&request);
-    const auto* list = std::get_if<ListOffsetsRequest>(&request);
-    return (fetch != nullptr && fetch->isolation) || (list != nullptr && list->isolation);
-}
-
-}  // namespace
 
 void RequestChannel::Call::start(const RequestBody& request, Handler handler, Buffer body, const RequestStamp& stamp) {
     cancel();
     correlation_id_ = ++channel_.last_correlation_id_;
     EncodedRequest& encoded = channel_.outbox_.emplace_back(EncodedRequest{{}, std::move(body), stamp});
     encode_request(correlation_id_, request, encoded.header);
-    channel_.pending_.emplace(correlation_id_, Pending{this, request.index(), std::move(handler),
-                                                       names_isolation(request) ? encoded.header : Buffer()});
-}
-
-bool RequestChannel::repeat_in_version_1(Pending& pending) {
-    auto decoded = decode_request(pending.header);
-    auto* request = std::get_if<Request>(&decoded);
-    if (request == nullptr) return false;
-    if (auto* fetch = std::get_if<FetchRequest>(&request->body)) {
-        fetch->isolation.reset();
-        fetch->as_stored = false;
-    } else {
-        std::get<ListOffsetsRequest>(request->body).isolation.reset();
-    }
-    pending.call->start(request->body, std::move(pending.handler));
-    return true;
+    channel_.pending_.emplace(correlation_id_, Pending{this, request.index(), std::move(handler)});
 }
 
 void RequestChannel::Call::cancel() {
@@ -58,8 +34,6 @@ void RequestChannel::on_response(std::uint64_t now_ms, ByteView header, std::vec
     } else {
         reply.body = ErrorResponse{response.status(), {}, {}, {}};
     }
-    const bool is_too_new = reply.error() != nullptr && reply.error()->status.code == ErrorCode::unsupported_version;
-    if (is_too_new && repeat_in_version_1(pending)) return;
     pending.handler(reply);
 }
 

@@ -2,9 +2,6 @@
 //
 // The channel is in-process, so it loses nothing and needs no timeouts: the node responds to every request, with
 // `timed_out` if the node that it forwarded the request to stays silent.
-//
-// A leader of release 0.1 rejects a fetch or list_offsets that names an isolation. The channel then repeats the request
-// in version 1, which loses nothing: while a mesh has such a node, it has neither transactions nor compaction.
 #pragma once
 
 #include <cstddef>
@@ -74,10 +71,7 @@ class RequestChannel {
         Call* call;
         std::size_t request_index;
         Handler handler;
-        Buffer header{};  // kept if the request can be repeated in version 1
     };
-
-    bool repeat_in_version_1(Pending& pending);
 
     std::deque<EncodedRequest> outbox_;
     std::map<std::uint64_t, Pending> pending_;

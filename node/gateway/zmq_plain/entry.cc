@@ -4,6 +4,7 @@
 
 #include "schema/limits.h"
 #include "schema/topics/partitioner.h"
+#include "schema/util/format.h"
 #include "schema/util/ipc_address.h"
 
 namespace sedge::gateway {
@@ -49,7 +50,7 @@ const char* counterpart_of(SocketKind kind) {
 std::string to_string(const ZmqEndpoint& endpoint) {
     if (endpoint.is_ipc()) return std::string(kIpcScheme) + endpoint.ipc_path;
     const bool is_v6 = endpoint.host.find(':') != std::string::npos;
-    return "tcp://" + (is_v6 ? "[" + endpoint.host + "]" : endpoint.host) + ":" + std::to_string(endpoint.port);
+    return formatted("tcp://{}:{}", is_v6 ? "[" + endpoint.host + "]" : endpoint.host, endpoint.port);
 }
 
 std::string name_of(const ZmqEntry& entry) {

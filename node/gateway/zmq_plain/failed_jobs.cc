@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "schema/util/format.h"
 #include "schema/util/printable.h"
 
 namespace sedge::gateway {
@@ -15,9 +16,8 @@ constexpr std::uint64_t kRejectedLetterPauseMs = 5'000, kHeldReviewMs = 1'000;
 }  // namespace
 
 std::string name_of(const JobQueue::Job& job, std::string_view topic) {
-    return "the job at offset " + std::to_string(job.ticket.offset.value) + " of " + std::string(topic) + "/" +
-           std::to_string(job.ticket.partition.value) +
-           (job.has_key ? " with the key '" + printable(excerpt(as_text(job.stored.key))) + "'" : "");
+    return formatted("the job at offset {} of {}/{}{}", job.ticket.offset.value, topic, job.ticket.partition.value,
+                     job.has_key ? " with the key '" + printable(excerpt(as_text(job.stored.key))) + "'" : "");
 }
 
 FailedJobs::FailedJobs(RequestChannel& channel, JobQueue& queue, Options options, OnEnded on_ended)
@@ -81,10 +81,10 @@ void FailedJobs::hold(JobId id, const std::string& remedy) {
     const Attempts attempts = attempts_of(job);
     Held& held = held_.try_emplace(place_of(job), Held{id, {now_ms_, {}}}).first->second;
     held.id = id;
-    held.stall = {held.stall.since_ms, name_of(job, options_.topic) + " has failed " + std::to_string(attempts.count) +
-                                           " time(s), last because " + std::string(attempts.last_cause) +
-                                           ". It holds its key and the commit of the group '" + options_.group + "'; " +
-                                           remedy};
+    held.stall = {
+        held.stall.since_ms,
+        formatted("{} has failed {} time(s), last because {}. It holds its key and the commit of the group '{}'; {}",
+                  name_of(job, options_.topic), attempts.count, attempts.last_cause, options_.group, remedy)};
     queue_.fail(id);
 }
 

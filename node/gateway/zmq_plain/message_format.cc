@@ -5,6 +5,7 @@
 #include <optional>
 #include <string_view>
 
+#include "schema/util/format.h"
 #include "schema/util/quantity.h"
 #include "schema/util/to_size.h"
 
@@ -24,8 +25,8 @@ std::optional<ByteView> find_zmq_header(const RecordView& record, std::string_vi
 Status MessageReader::read(std::span<const ByteView> frames, RecordView& record) {
     if (frames.empty()) return {ErrorCode::invalid_record, "a request has no frame behind its empty one"};
     if (frames.size() > kMaxZmqFrames) {
-        return {ErrorCode::invalid_record, "a message has " + std::to_string(frames.size()) + " frames; the limit is " +
-                                               std::to_string(kMaxZmqFrames)};
+        return {ErrorCode::invalid_record,
+                formatted("a message has {} frames; the limit is {}", frames.size(), kMaxZmqFrames)};
     }
     record.headers.clear();
     if (frames.size() == 1) {

@@ -5,6 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "schema/util/format.h"
+
 namespace sedge::gateway {
 
 PushBridge::PushBridge(RequestChannel& channel, PeerSocket& socket, GroupMembership::Options group, StartAt start,
@@ -62,8 +64,8 @@ std::uint64_t PushBridge::reassign_stalled(std::uint64_t now_ms) {
     returned_.insert(returned_.begin(), oldest->undelivered.begin(), oldest->undelivered.end());
     ++stalled_peers_.count;
     stalled_peers_.last_cause =
-        "a peer has received nothing for " + std::to_string((now_ms - oldest->waiting_since_ms) / 1'000) +
-        " s, so the other peers get its " + std::to_string(oldest->undelivered.size()) + " undelivered records too";
+        formatted("a peer has received nothing for {} s, so the other peers get its {} undelivered records too",
+                  (now_ms - oldest->waiting_since_ms) / 1'000, oldest->undelivered.size());
     return now_ms;
 }
 

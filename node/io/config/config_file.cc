@@ -88,9 +88,9 @@ Status read_option(const toml::key& toml_key, const toml::node& node, const std:
 }  // namespace
 
 Result<ConfigFile> parse_config(const std::string& text, const std::string& path) {
-    const auto plain = plain_toml(text, path);
+    const auto plain = checked_toml(text, path);
     if (!plain.ok()) return plain.status();
-    const auto parsed = toml::parse(std::string_view(*plain), std::string_view(path));
+    const auto parsed = toml::parse(*plain, std::string_view(path));
     if (!parsed) {
         const auto& error = parsed.error();
         return invalid_config(at_line(path, error.source()) + ": not valid TOML: " + std::string(error.description()) +

@@ -76,7 +76,7 @@ Status load_tls(NodeConfig& config, std::vector<std::string>& warnings) {
     auto context = TlsContext::load(files);
     if (!context.ok()) return context.status();
     config.tls = std::move(context).value();
-    struct stat key {};
+    struct stat key{};
     if (::stat(files.key.c_str(), &key) == 0 && (effective_mode(files.key, key.st_mode) & S_IROTH) != 0)
         warnings.emplace_back(
             "every user of this machine can read the private key in --tls-key; run chmod o-r on the file");

@@ -16,7 +16,7 @@ std::string show_http_monitoring(const NodeConfig& config);
 Status add_http_host(NodeConfig& config, std::string_view value);
 std::string show_http_hosts(const NodeConfig& config);
 
-template <std::string TlsFiles::*File>
+template <std::string TlsFiles::* File>
 Status set_tls_file(NodeConfig& config, std::string_view path) {
     config.tls_files.*File = path;
     return {};

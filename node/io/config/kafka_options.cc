@@ -6,6 +6,7 @@
 #include "node/io/config/config.h"
 #include "node/io/config/security_options.h"
 #include "schema/limits.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 namespace {
@@ -58,8 +59,8 @@ Status check_kafka_options(const NodeConfig& config) {
         return invalid_config("the Kafka address is too long; give a shorter --kafka-advertise");
     }
     if (config.labels.size() + kOwnLabelsWithKafka > gossip_limits::kMaxLabels) {
-        return invalid_config("with --kafka-listen a node has " +
-                              std::to_string(gossip_limits::kMaxLabels - kOwnLabelsWithKafka) + " labels at most");
+        return invalid_config(formatted("with --kafka-listen a node has {} labels at most",
+                                        gossip_limits::kMaxLabels - kOwnLabelsWithKafka));
     }
     const bool needs_tls = config.security.keys && !config.security.allows_plain && !kafka.allows_plaintext;
     if (needs_tls && !config.tls && !names_this_machine(kafka.listen->host)) {

@@ -34,7 +34,7 @@ Status unreadable_key_file(const std::string& path, int error) {
 
 Result<KeyFile> read_key_file(const std::string& path) {
     const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(path.c_str(), "rbe"), std::fclose);
-    struct stat facts {};
+    struct stat facts{};
     if (!file || ::fstat(::fileno(file.get()), &facts) != 0) return unreadable_key_file(path, errno);
     if (S_ISDIR(facts.st_mode)) return invalid_config(path + ": is a directory; name the key file in it");
     std::string bytes(kMaxCertificateBytes + 1, '\0');
@@ -56,7 +56,7 @@ bool is_key_pair(const CurveKeys& keys) {
 std::uint32_t effective_mode(const std::string& path, std::uint32_t mode) {
     const std::unique_ptr<char, void (*)(void*)> real_path(::realpath(path.c_str(), nullptr), std::free);
     const char* const credentials = ::secure_getenv("CREDENTIALS_DIRECTORY");
-    struct statfs disk {};
+    struct statfs disk{};
     const bool is_volume =
         ::statfs(path.c_str(), &disk) == 0 && disk.f_type == TMPFS_MAGIC && (disk.f_flags & ST_RDONLY) != 0;
     return effective_secret_mode(

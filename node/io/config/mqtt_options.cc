@@ -26,7 +26,7 @@ std::string mqtt_quoted(std::string_view text) {
     return printable(out) + '"';
 }
 
-template <std::optional<HostPort> MqttPortOptions::*kAddress>
+template <std::optional<HostPort> MqttPortOptions::* kAddress>
 Status set_mqtt_address(NodeConfig& config, std::string_view value) {
     (config.mqtt.*kAddress).reset();
     if (value.empty()) return {};
@@ -39,7 +39,7 @@ Status set_mqtt_address(NodeConfig& config, std::string_view value) {
     return {};
 }
 
-template <std::optional<HostPort> MqttPortOptions::*kAddress>
+template <std::optional<HostPort> MqttPortOptions::* kAddress>
 std::string show_mqtt_address(const NodeConfig& config) {
     const std::optional<HostPort>& address = config.mqtt.*kAddress;
     return mqtt_quoted(address ? to_string(*address) : "");

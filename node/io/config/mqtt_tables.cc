@@ -6,6 +6,7 @@
 #include "schema/mqtt/mqtt_limits.h"
 #include "schema/mqtt/topic_names.h"
 #include "schema/request.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 namespace {
@@ -25,8 +26,10 @@ std::string rule_filter_problem(const std::string& filter, const std::vector<Mqt
     if (filter.starts_with(gateway::mqtt::kSharePrefix)) return name + ": only a subscription can be shared";
     for (std::size_t i = 0; i < earlier.size(); ++i) {
         if (!gateway::mqtt::covers(earlier[i].filter, filter)) continue;
-        return name + " would never apply, because rule " + std::to_string(i + 1) +
-               " matches all its messages first; put the narrower rule before the wider one";
+        return formatted(
+            "{} would never apply, because rule {} matches all its messages first; put the narrower rule before the "
+            "wider one",
+            name, i + 1);
     }
     return {};
 }
@@ -38,11 +41,11 @@ std::string rule_topic_problem(const std::string& topic) {
 
 Status add_mqtt_rule(const toml::table& table, const std::string& path, std::vector<MqttRule>& rules) {
     const auto fail = [&](const toml::node& at, const std::string& cause) {
-        return invalid_config(path + ":" + std::to_string(at.source().begin.line) + ": [[mqtt_rule]] " +
-                              std::to_string(rules.size() + 1) + ": " + cause);
+        return invalid_config(
+            formatted("{}:{}: [[mqtt_rule]] {}: {}", path, at.source().begin.line, rules.size() + 1, cause));
     };
     if (rules.size() == gateway::mqtt::kMaxRules) {
-        return fail(table, "a node has at most " + std::to_string(gateway::mqtt::kMaxRules) + " rules; use wildcards");
+        return fail(table, formatted("a node has at most {} rules; use wildcards", gateway::mqtt::kMaxRules));
     }
     for (const auto& [key, value] : table) {
         if (const std::string cause = rule_key_problem(key.str(), value); !cause.empty()) return fail(value, cause);
@@ -63,8 +66,8 @@ Status add_mqtt_rule(const toml::table& table, const std::string& path, std::vec
 Status read_mqtt_tables(const toml::node& node, const std::string& path, std::vector<MqttRule>& rules) {
     const toml::array* tables = node.as_array();
     if (tables == nullptr || (!tables->empty() && !tables->is_array_of_tables())) {
-        return invalid_config(path + ":" + std::to_string(node.source().begin.line) +
-                              ": begin each rule with the line [[mqtt_rule]], in double brackets");
+        return invalid_config(formatted("{}:{}: begin each rule with the line [[mqtt_rule]], in double brackets", path,
+                                        node.source().begin.line));
     }
     for (const toml::node& table : *tables) {
         if (Status status = add_mqtt_rule(*table.as_table(), path, rules); !status.ok()) return status;

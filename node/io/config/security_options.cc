@@ -8,6 +8,7 @@
 
 #include "node/io/config/entry_security.h"
 #include "node/io/config/key_files.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 namespace {
@@ -55,7 +56,7 @@ Status set_previous_mesh_secret(NodeConfig& config, std::string_view path) {
 Status add_admin_key(NodeConfig& config, std::string_view path) {
     if (path.empty()) return {};
     if (config.admin_keys.size() == kMaxAdminKeys)
-        return invalid_config("a node has at most " + std::to_string(kMaxAdminKeys) + " admin keys");
+        return invalid_config(formatted("a node has at most {} admin keys", kMaxAdminKeys));
     const auto key = read_public_file(std::string(path));
     if (!key.ok()) return key.status();
     config.admin_key_files.emplace_back(path);

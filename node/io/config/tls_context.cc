@@ -13,6 +13,7 @@
 
 #include "node/io/config/certificate_dates.h"
 #include "node/io/config/config_values.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 namespace {
@@ -109,10 +110,9 @@ void set_protocol_options(SSL_CTX* context) {
 std::string TlsFiles::version() const {
     std::string text;
     for (const std::string* path : {&certificate, &key, &client_ca}) {
-        struct stat facts {};
+        struct stat facts{};
         if (::stat(path->c_str(), &facts) != 0) facts = {};
-        text += std::to_string(facts.st_ino) + " " + std::to_string(facts.st_size) + " " +
-                std::to_string(facts.st_ctim.tv_sec) + "." + std::to_string(facts.st_ctim.tv_nsec) + ";";
+        text += formatted("{} {} {}.{};", facts.st_ino, facts.st_size, facts.st_ctim.tv_sec, facts.st_ctim.tv_nsec);
     }
     return text;
 }

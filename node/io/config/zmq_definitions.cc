@@ -8,6 +8,7 @@
 #include "node/io/config/security_options.h"
 #include "node/io/config/zmq_entries.h"
 #include "node/io/config/zmq_keys.h"
+#include "schema/util/format.h"
 #include "schema/util/utf8.h"
 
 namespace sedge::node {
@@ -35,8 +36,8 @@ bool share_a_node(const std::vector<std::string>& some, const std::vector<std::s
 Result<gateway::ZmqEntry> entry_of(const ZmqDefinition& definition) {
     const std::string& name = definition.name;
     if (name.size() > kMaxEntryNameBytes || !check_group_name(name).ok())
-        return invalid_config("an entry's name has 1 to " + std::to_string(kMaxEntryNameBytes) +
-                              " letters, digits, '.', '_' or '-', and not only dots");
+        return invalid_config(formatted(
+            "an entry's name has 1 to {} letters, digits, '.', '_' or '-', and not only dots", kMaxEntryNameBytes));
     gateway::ZmqEntry entry;
     entry.stored_name = name;
     entry.origin = "the entry '" + name + "'";

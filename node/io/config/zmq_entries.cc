@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "node/io/config/entry_security.h"
+#include "schema/util/format.h"
 #include "schema/util/printable.h"
 
 namespace sedge::node {
@@ -44,12 +45,11 @@ std::vector<std::pair<ZmqEndpoint, std::string>> own_endpoints(const NodeConfig&
 }
 
 std::string toml_string(std::string_view text) {
-    constexpr std::string_view kHex = "0123456789ABCDEF";
     std::string quoted = "\"";
     for (const char c : text) {
         const auto byte = static_cast<unsigned char>(c);
         if (byte < ' ' || c == '\x7f') {
-            quoted += {'\\', 'u', '0', '0', kHex[byte >> 4U], kHex[byte & 15U]};
+            quoted += formatted("\\u{:04X}", byte);
             continue;
         }
         if (c == '"' || c == '\\') quoted += '\\';

@@ -7,6 +7,7 @@
 #include "schema/record_filter.h"
 #include "schema/request.h"
 #include "schema/util/closest_name.h"
+#include "schema/util/format.h"
 #include "schema/util/ipc_address.h"
 #include "schema/util/to_size.h"
 
@@ -70,7 +71,7 @@ Status set_entry_key_delimiter(ZmqEntry& entry, const std::string& text) {
 
 Status check_reply_size(const std::string& text) {
     return text.size() <= kMaxReplyBytes ? Status{}
-                                         : invalid_config("has more than " + std::to_string(kMaxReplyBytes) + " bytes");
+                                         : invalid_config(formatted("has more than {} bytes", kMaxReplyBytes));
 }
 
 Status set_entry_reply(ZmqEntry& entry, const std::string& text) {
@@ -125,7 +126,7 @@ Status set_entry_curve(ZmqEntry& entry, const std::string& text) {
     return {};
 }
 
-template <std::string ZmqEntry::*kKey>
+template <std::string ZmqEntry::* kKey>
 Status set_entry_key(ZmqEntry& entry, const std::string& text) {
     if (text.empty()) return invalid_config("is empty; name a key file");
     if (entry.curve == false) return invalid_config("contradicts curve = false");
@@ -136,8 +137,8 @@ Status set_entry_key(ZmqEntry& entry, const std::string& text) {
 
 Status add_entry_prefix(ZmqEntry& entry, const std::string& text) {
     if (text.size() > gateway::kMaxSubscribePrefixBytes || entry.subscribe.size() == gateway::kMaxSubscribePrefixes) {
-        return invalid_config("takes at most " + std::to_string(gateway::kMaxSubscribePrefixes) + " prefixes of " +
-                              std::to_string(gateway::kMaxSubscribePrefixBytes) + " bytes");
+        return invalid_config(formatted("takes at most {} prefixes of {} bytes", gateway::kMaxSubscribePrefixes,
+                                        gateway::kMaxSubscribePrefixBytes));
     }
     entry.subscribe.push_back(text);
     return {};

@@ -5,6 +5,7 @@
 
 #include "node/io/config/config_options.h"
 #include "node/io/config/zmq_keys.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 namespace {
@@ -41,7 +42,7 @@ class EntryReader {
 
   private:
     std::string place_of(const toml::node& node) const {
-        return path_ + ":" + std::to_string(node.source().begin.line) + ": " + name_;
+        return formatted("{}:{}: {}", path_, node.source().begin.line, name_);
     }
     Status fail(const toml::node& node, const std::string& cause) const {
         return invalid_config(place_of(node) + ": " + cause);
@@ -94,16 +95,16 @@ Status read_zmq_tables(std::string_view key, const toml::node& node, const std::
     const std::string header = "[[" + std::string(key) + "]]";
     const toml::array* tables = node.as_array();
     if (tables == nullptr || (!tables->empty() && !tables->is_array_of_tables())) {
-        return invalid_config(path + ":" + std::to_string(node.source().begin.line) +
-                              ": begin each entry with the line " + header + ", in double brackets");
+        return invalid_config(formatted("{}:{}: begin each entry with the line {}, in double brackets", path,
+                                        node.source().begin.line, header));
     }
     for (std::size_t i = 0; i < tables->size(); ++i) {
-        const std::string name = header + " entry " + std::to_string(i + 1);
+        const std::string name = formatted("{} entry {}", header, i + 1);
         auto entry = EntryReader(*tables->get(i)->as_table(), path, name, key == kZmqInKey).read();
         if (!entry.ok()) return entry.status();
         if (entries.size() == gateway::kMaxZmqEntries) {
-            return invalid_config(entry->origin + ": a node has at most " + std::to_string(gateway::kMaxZmqEntries) +
-                                  " [[zmq_in]] and [[zmq_out]] entries together");
+            return invalid_config(formatted("{}: a node has at most {} [[zmq_in]] and [[zmq_out]] entries together",
+                                            entry->origin, gateway::kMaxZmqEntries));
         }
         entries.push_back(std::move(entry).value());
     }

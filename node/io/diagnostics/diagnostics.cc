@@ -7,6 +7,7 @@
 #include "node/io/config/zmq_entries.h"
 #include "node/io/diagnostics/machine_report.h"
 #include "node/io/os/log.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 namespace {
@@ -38,7 +39,7 @@ void cut_long_text(std::string& text) {
     if (text.size() <= Diagnostics::kMaxTextBytes) return;
     const std::size_t size = text.size();
     text.resize(text.rfind('\n', Diagnostics::kMaxTextBytes) + 1);
-    text += "# " + std::to_string(size - text.size()) + " more bytes are left out\n";
+    text += formatted("# {} more bytes are left out\n", size - text.size());
 }
 
 }  // namespace

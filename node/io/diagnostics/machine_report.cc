@@ -1,7 +1,5 @@
 #include "node/io/diagnostics/machine_report.h"
 
-#include <fmt/chrono.h>
-#include <fmt/format.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/utsname.h>
@@ -12,6 +10,8 @@
 #include <vector>
 
 #include "node/io/os/process.h"
+#include "schema/text/iso_time.h"
+#include "schema/util/format.h"
 #include "schema/util/printable.h"
 #include "schema/version.h"
 
@@ -22,7 +22,7 @@ constexpr std::size_t kMaxListedFiles = 10'000;
 constexpr std::size_t kMaxReportLines = 100;  // of each system file
 
 std::string system_file_section(const char* path) {
-    std::string text = fmt::format("\n# {}\n", path);
+    std::string text = formatted("\n# {}\n", path);
     std::ifstream file(path);
     if (!file) return text + "not readable\n";
     std::string line;
@@ -38,11 +38,9 @@ std::string listing_line(const std::filesystem::path& path, const std::string& d
     const std::string name = printable(path.lexically_relative(directory).string());
     struct stat facts = {};
     if (::lstat(path.c_str(), &facts) != 0) return name + "\tgone\n";
-    std::tm modified = {};
-    ::gmtime_r(&facts.st_mtime, &modified);
-    return fmt::format("{}{}\t{:04o}\t{}\t{}\t{:%Y-%m-%dT%H:%M:%SZ}\n", name, S_ISDIR(facts.st_mode) ? "/" : "",
-                       facts.st_mode & ALLPERMS, facts.st_size,
-                       static_cast<std::uint64_t>(facts.st_blocks) * kBlockBytes, modified);
+    return formatted("{}{}\t{:04o}\t{}\t{}\t{}\n", name, S_ISDIR(facts.st_mode) ? "/" : "", facts.st_mode & ALLPERMS,
+                     facts.st_size, static_cast<std::uint64_t>(facts.st_blocks) * kBlockBytes,
+                     format_iso_time(static_cast<std::uint64_t>(std::max<std::time_t>(facts.st_mtime, 0)) * 1000));
 }
 
 }  // namespace
@@ -50,9 +48,8 @@ std::string listing_line(const std::filesystem::path& path, const std::string& d
 std::string machine_report() {
     utsname system = {};
     ::uname(&system);
-    std::string text =
-        fmt::format("software: {}\nkernel: {} {} {}\narchitecture: {}\nusable processors: {}\n", kSoftware,
-                    system.sysname, system.release, system.version, system.machine, usable_processors());
+    std::string text = formatted("software: {}\nkernel: {} {} {}\narchitecture: {}\nusable processors: {}\n", kSoftware,
+                                 system.sysname, system.release, system.version, system.machine, usable_processors());
     for (const char* path : {"/etc/os-release", "/proc/uptime", "/proc/loadavg", "/proc/meminfo", "/proc/pressure/io",
                              "/proc/self/status", "/proc/self/limits", "/proc/self/io"})
         text += system_file_section(path);
@@ -63,9 +60,8 @@ std::string directory_report(const std::string& directory) {
     std::string text = "# " + printable(directory) + "\n";
     if (struct statvfs space = {}; ::statvfs(directory.c_str(), &space) == 0) {
         const std::uint64_t unit = space.f_frsize;
-        text +=
-            fmt::format("# file system: {} bytes, {} available, {} free inodes{}\n", space.f_blocks * unit,
-                        space.f_bavail * unit, space.f_favail, (space.f_flag & ST_RDONLY) != 0 ? ", read-only" : "");
+        text += formatted("# file system: {} bytes, {} available, {} free inodes{}\n", space.f_blocks * unit,
+                          space.f_bavail * unit, space.f_favail, (space.f_flag & ST_RDONLY) != 0 ? ", read-only" : "");
     }
     namespace fs = std::filesystem;
     std::vector<std::string> lines;

@@ -4,6 +4,7 @@
 
 #include "node/core/base/health_kinds.h"
 #include "node/io/os/log.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 namespace {
@@ -21,7 +22,7 @@ void track_since(std::optional<std::uint64_t>& since_ms, bool holds, std::uint64
 EntryReport::EntryReport(const gateway::ZmqEntry& entry)
     : entry_(entry),
       name_(name_of(entry)),
-      peer_limit_reason_(name_ + " has " + std::to_string(entry.max_peers) + " connections; further peers wait"),
+      peer_limit_reason_(formatted("{} has {} connections; further peers wait", name_, entry.max_peers)),
       peer_limit_("max_peers", peer_limit_reason_) {}
 
 void EntryReport::update(std::uint64_t now_ms, gateway::BridgeStatus bridge, PlainSocket::Statistics socket) {
@@ -125,8 +126,10 @@ std::string EntryReport::stuck_cause() const {
     if (socket_.gate.silent != 0 && socket_.peers != 0)
         return "the peer's machine has not answered for 30 s; the node gives the connection up after five minutes";
     if (is_short_of_files_ && socket_.gate.is_holding)
-        return "the limit of open files leaves the entry only " + std::to_string(entry_.max_peers) +
-               " peers, and further ones wait; raise that limit, and restart the node";
+        return formatted(
+            "the limit of open files leaves the entry only {} peers, and further ones wait; raise that limit, and "
+            "restart the node",
+            entry_.max_peers);
     return has_lasted(refused_since_ms_) ? socket_.trouble.cause : "";
 }
 
@@ -149,8 +152,8 @@ void EntryReport::add_health(std::vector<HealthProblem>& problems, std::vector<H
         problems.push_back({HealthKind("zmq_stuck"), subject(), std::move(cause)});
     if (recent_drops_ > 0) {
         problems.push_back({HealthKind("zmq_skipping"), subject(),
-                            "the socket has dropped or skipped messages " + std::to_string(recent_drops_) +
-                                " time(s), last because: " + drop_cause_});
+                            formatted("the socket has dropped or skipped messages {} time(s), last because: {}",
+                                      recent_drops_, drop_cause_)});
     }
     if (!has_lasted(without_peer_since_ms_) || refused_since_ms_) return;
     if (!entry_.binds && !socket_.trouble.cause.empty()) {

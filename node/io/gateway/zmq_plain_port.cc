@@ -9,6 +9,7 @@
 #include "node/io/config/security_options.h"
 #include "node/io/config/zmq_definitions.h"
 #include "node/io/config/zmq_entries.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 namespace {
@@ -34,7 +35,7 @@ Result<std::unique_ptr<ZmqPlainPort>> ZmqPlainPort::open(NetworkThread& network,
         const double allowed_peers = static_cast<double>(entry.max_peers) * options.share_of_peers;
         entry.max_peers = std::max<std::size_t>(1, static_cast<std::size_t>(allowed_peers));
         // No stored entry has a colon in its name.
-        const std::string name = options.node_name + ":" + std::to_string(port->entries_.size() + 1);
+        const std::string name = formatted("{}:{}", options.node_name, port->entries_.size() + 1);
         const Status status = port->add(entry, definition_of(entry, name, {options.node_name}), 0);
         if (!status.ok()) return Status{status.code, entry.origin + ": " + status.message};
     }

@@ -7,6 +7,7 @@
 #include "node/gateway/http_api/http_limits.h"
 #include "node/io/config/http_options.h"
 #include "node/io/http/http_connection.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 namespace {
@@ -73,7 +74,7 @@ Status HttpListener::check_capacity(const StreamConnection& asking, std::string_
     user_over_share_ = shares_.over_share(demand.name);
     ++rejected_requests_;
     request_limit_.reached(now_ms);
-    return {ErrorCode::busy, "the node serves " + std::to_string(requests) + " API requests already; try again"};
+    return {ErrorCode::busy, formatted("the node serves {} API requests already; try again", requests)};
 }
 
 std::size_t HttpListener::buffered_bytes() const {

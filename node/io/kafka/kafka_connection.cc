@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "node/core/base/feature_level.h"
 #include "node/gateway/kafka/kafka_limits.h"
 #include "node/io/os/process.h"
 
@@ -154,10 +153,6 @@ void KafkaConnection::log_in_as(Claim claim, std::function<void(const Status&)> 
 }
 
 std::uint64_t KafkaConnection::random_number() { return random_bits(); }
-
-bool KafkaConnection::is_mesh_upgraded() { return kafka_.port().feature_level() >= kFeatureLevel3; }
-
-bool KafkaConnection::has_consumer_protocol() { return kafka_.port().feature_level() >= kFeatureLevel4; }
 
 void KafkaConnection::on_refusal(KafkaRefusal reason, std::string_view detail) {
     kafka_.report().on_refusal(reason, stream().address(), detail);

@@ -36,8 +36,6 @@ class KafkaConnection final : public StreamConnection, public gateway::kafka::Ka
                       std::function<void(const gateway::kafka::SaslStep&)> done) override;
     std::string_view user_name() override { return user_name_; }
     std::uint64_t random_number() override;
-    bool is_mesh_upgraded() override;
-    bool has_consumer_protocol() override;
     void on_request() override { kafka_.report().on_request(); }
     void on_refusal(gateway::kafka::KafkaRefusal reason, std::string_view detail) override;
     void on_skipped_loss(std::string_view topic, std::uint32_t partition, std::uint64_t from,

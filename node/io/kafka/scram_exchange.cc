@@ -7,7 +7,8 @@
 #include <utility>
 
 #include "schema/limits.h"
-#include "schema/util/base64.h"
+#include "schema/text/base64.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 namespace {
@@ -39,7 +40,7 @@ ScramExchange::ScramExchange(gateway::kafka::ScramFirstToken first, ScramVerifie
     : first_(std::move(first)),
       verifier_(std::move(verifier)),
       nonce_(first_.nonce + std::string(server_nonce)),
-      challenge_("r=" + nonce_ + ",s=" + to_base64(verifier_.salt) + ",i=" + std::to_string(verifier_.iterations)) {}
+      challenge_(formatted("r={},s={},i={}", nonce_, to_base64(verifier_.salt), verifier_.iterations)) {}
 
 ScramVerifier ScramExchange::decoy(ScramMechanism mechanism, std::string_view user, std::string_view secret) {
     const std::string name = std::string(to_string(mechanism)) + " " + std::string(user);

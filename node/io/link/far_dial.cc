@@ -30,7 +30,6 @@ FarDial::FarDial(const DialMeans& means, std::string endpoint, const AssignedLin
 
 FarDial::~FarDial() {
     proxy_watch_.reset();
-    if (fd_ >= 0) ::close(fd_);
     if (tcp_) meter_.remove(*tcp_);
     if (!has_succeeded_ && tcp_) means_.names.pass_over("tcp://" + first_hop(), numeric_endpoint_);
 }
@@ -40,8 +39,8 @@ std::optional<int> FarDial::take() {
     try {
         if (!tcp_) resolve();
         if (!tcp_ || !tcp_->is_done()) return std::nullopt;
-        if (fd_ < 0) {
-            fd_ = tcp_->share();
+        if (!fd_.is_open()) {
+            fd_.reset(tcp_->share());
             if (!options_.proxy.empty()) ask_proxy();
         }
         is_taken_ = options_.proxy.empty() || has_tunnel();
@@ -50,7 +49,7 @@ std::optional<int> FarDial::take() {
     }
     if (is_taken_ || failure_) proxy_watch_.reset();
     if (failure_) means_.on_news();
-    return is_taken_ ? std::optional(std::exchange(fd_, -1)) : std::nullopt;
+    return is_taken_ ? std::optional(fd_.release()) : std::nullopt;
 }
 
 void FarDial::resolve() {
@@ -66,10 +65,10 @@ void FarDial::resolve() {
 
 // A new socket's buffer takes the whole request.
 void FarDial::ask_proxy() {
-    const ssize_t sent = ::send(fd_, proxy_request_.data(), proxy_request_.size(), MSG_NOSIGNAL);
+    const ssize_t sent = ::send(fd_.get(), proxy_request_.data(), proxy_request_.size(), MSG_NOSIGNAL);
     if (sent != std::ssize(proxy_request_))
         throw std::system_error(sent < 0 ? errno : EMSGSIZE, std::generic_category());
-    proxy_watch_.emplace(means_.poller, fd_, means_.on_news);
+    proxy_watch_.emplace(means_.poller, fd_.get(), means_.on_news);
 }
 
 // The far side may speak first, so this reads nothing behind the response.
@@ -77,14 +76,14 @@ bool FarDial::has_tunnel() {
     std::array<char, 1'024> space{};
     while (gateway::link::proxy_response_bytes(proxy_response_) == 0 &&
            proxy_response_.size() < gateway::link::kMaxProxyResponseBytes) {
-        const ssize_t peeked = ::recv(fd_, space.data(), space.size(), MSG_PEEK);
+        const ssize_t peeked = ::recv(fd_.get(), space.data(), space.size(), MSG_PEEK);
         if (peeked < 0 && (errno == EAGAIN || errno == EINTR)) return false;
         if (peeked <= 0) break;
         const std::size_t before = proxy_response_.size();
         proxy_response_.append(space.data(), static_cast<std::size_t>(peeked));
         if (const std::size_t whole = gateway::link::proxy_response_bytes(proxy_response_); whole != 0)
             proxy_response_.resize(whole);
-        if (::recv(fd_, space.data(), proxy_response_.size() - before, 0) < 0) break;
+        if (::recv(fd_.get(), space.data(), proxy_response_.size() - before, 0) < 0) break;
     }
     failure_ = gateway::link::proxy_refusal(proxy_response_, options_, endpoint_);
     return !failure_;

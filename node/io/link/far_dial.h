@@ -13,6 +13,7 @@
 #include "node/io/link/wire_meter.h"
 #include "node/io/zmq/peer_names.h"
 #include "schema/links.h"
+#include "schema/util/unique_fd.h"
 
 namespace sedge::node {
 
@@ -55,7 +56,7 @@ class FarDial {
     const std::uint64_t resolve_until_ms_;
     std::string numeric_endpoint_;
     std::optional<TcpDial> tcp_;
-    int fd_ = -1;  // until it is taken
+    UniqueFd fd_;  // until it is taken
     std::optional<Poller::Watch> proxy_watch_;
     std::string proxy_response_;
     bool is_taken_ = false, has_succeeded_ = false;

@@ -8,7 +8,7 @@
 #include "node/gateway/kafka/codec/sasl_tokens.h"
 #include "schema/limits.h"
 #include "schema/scram/verifier.h"
-#include "schema/util/base64.h"
+#include "schema/text/base64.h"
 
 namespace sedge::node {
 

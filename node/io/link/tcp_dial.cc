@@ -26,39 +26,29 @@ TcpDial::TcpDial(Poller& poller, std::string_view endpoint, std::function<void()
     if (!address) throw_dial_error(EINVAL);
     constexpr std::uint64_t kTcpHeaderBytes = 32, kIpv4HeaderBytes = 20, kIpv6HeaderBytes = 40;
     header_bytes_ = kTcpHeaderBytes + (address->protocol().family() == AF_INET ? kIpv4HeaderBytes : kIpv6HeaderBytes);
-    fd_ = ::socket(address->protocol().family(), SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (fd_ < 0) throw_dial_error(errno);
-    try {
-        // Set now, it also holds if the process is killed.
-        const linger resets{.l_onoff = 1, .l_linger = 0};
-        ::setsockopt(fd_, SOL_SOCKET, SO_LINGER, &resets, sizeof resets);
-        const int at_once = 1;
-        ::setsockopt(fd_, IPPROTO_TCP, TCP_NODELAY, &at_once, sizeof at_once);
-        if (::connect(fd_, address->data(), static_cast<socklen_t>(address->size())) != 0 && errno != EINPROGRESS)
-            throw_dial_error(errno);
-        auto on_writable = [this, on_done = std::move(on_done)] {
-            is_done_ = true;
-            on_done();
-        };
-        watch_.emplace(poller, fd_, std::move(on_writable), Poller::Wait::writable);
-    } catch (const std::system_error&) {
-        ::close(fd_);
-        throw;
-    }
-}
-
-TcpDial::~TcpDial() {
-    watch_.reset();
-    ::close(fd_);
+    fd_.reset(::socket(address->protocol().family(), SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+    if (!fd_.is_open()) throw_dial_error(errno);
+    // Set now, it also holds if the process is killed.
+    const linger resets{.l_onoff = 1, .l_linger = 0};
+    ::setsockopt(fd_.get(), SOL_SOCKET, SO_LINGER, &resets, sizeof resets);
+    const int at_once = 1;
+    ::setsockopt(fd_.get(), IPPROTO_TCP, TCP_NODELAY, &at_once, sizeof at_once);
+    if (::connect(fd_.get(), address->data(), static_cast<socklen_t>(address->size())) != 0 && errno != EINPROGRESS)
+        throw_dial_error(errno);
+    auto on_writable = [this, on_done = std::move(on_done)] {
+        is_done_ = true;
+        on_done();
+    };
+    watch_.emplace(poller, fd_.get(), std::move(on_writable), Poller::Wait::writable);
 }
 
 int TcpDial::share() {
     watch_.reset();
     int error = 0;
     socklen_t size = sizeof error;
-    if (::getsockopt(fd_, SOL_SOCKET, SO_ERROR, &error, &size) != 0) error = errno;
+    if (::getsockopt(fd_.get(), SOL_SOCKET, SO_ERROR, &error, &size) != 0) error = errno;
     if (error != 0) throw_dial_error(error);
-    const int second = ::fcntl(fd_, F_DUPFD_CLOEXEC, 0);
+    const int second = ::fcntl(fd_.get(), F_DUPFD_CLOEXEC, 0);
     if (second < 0) throw_dial_error(errno);
     return second;
 }
@@ -74,7 +64,7 @@ TcpDial::Traffic TcpDial::traffic() const {
         std::uint64_t bytes_sent;  // since 4.19
     } info{};
     socklen_t size = sizeof info;
-    if (::getsockopt(fd_, IPPROTO_TCP, TCP_INFO, &info, &size) != 0) return {};
+    if (::getsockopt(fd_.get(), IPPROTO_TCP, TCP_INFO, &info, &size) != 0) return {};
     return {info.bytes_received, info.bytes_acked,
             info.bytes_received + std::max(info.bytes_sent, info.bytes_acked) +
                 header_bytes_ * (std::uint64_t{info.segments_out} + info.segments_in)};

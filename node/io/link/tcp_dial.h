@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "node/io/os/poller.h"
+#include "schema/util/unique_fd.h"
 
 namespace sedge::node {
 
@@ -22,7 +23,6 @@ class TcpDial {
     // refused. Throws std::system_error if that is known at once.
     TcpDial(Poller& poller, std::string_view endpoint, std::function<void()> on_done);
     // Resets the connection once its other descriptor is closed too, so that no unsent byte occupies a slow line.
-    ~TcpDial();
     TcpDial(const TcpDial&) = delete;
     TcpDial& operator=(const TcpDial&) = delete;
 
@@ -34,7 +34,7 @@ class TcpDial {
     Traffic traffic() const;
 
   private:
-    int fd_ = -1;
+    UniqueFd fd_;
     std::uint64_t header_bytes_ = 0;  // of a packet
     bool is_done_ = false;
     std::optional<Poller::Watch> watch_;

@@ -15,6 +15,7 @@
 #include "node/io/os/wall_clock.h"
 #include "schema/limits.h"
 #include "schema/scram/verifier.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 namespace {
@@ -73,8 +74,8 @@ PasswordChecker::ProofVerdict PasswordChecker::judge_proof(const Attempt& attemp
 PasswordMemory::Guess PasswordChecker::guess_of(const Attempt& attempt) const {
     PasswordMemory::Guess guess{attempt.user, limiter_key_of(attempt.host),
                                 attempt.login ? attempt.login->principal.credential : 0};
-    const std::string text = std::to_string(guess.credential) + " " + std::to_string(attempt.user.size()) + " " +
-                             attempt.user + attempt.password;
+    const std::string text =
+        formatted("{} {} {}{}", guess.credential, attempt.user.size(), attempt.user, attempt.password);
     std::array<unsigned char, EVP_MAX_MD_SIZE> hash{};
     if (HMAC(EVP_sha256(), digest_key_.data(), sizeof digest_key_, reinterpret_cast<const unsigned char*>(text.data()),
              text.size(), hash.data(), nullptr) == nullptr) {

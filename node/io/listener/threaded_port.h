@@ -55,7 +55,6 @@ class ThreadedPort final : public ClientPort {
     void withdraw(std::uint64_t client);
     void report_drained();
     // As of the event loop's last iteration.
-    std::uint32_t feature_level() const { return feature_level_.load(std::memory_order_relaxed); }
     AgeClock age_clock() const {
         const std::uint64_t running_clock = running_clock_.load(std::memory_order_acquire);
         return {wall_offset_ms_.load(std::memory_order_relaxed), running_offset_ms_.load(std::memory_order_relaxed),
@@ -79,7 +78,6 @@ class ThreadedPort final : public ClientPort {
     void on_mesh_changed() override {
         if (hooks_.on_mesh_changed) gateway_thread_.post(hooks_.on_mesh_changed);
     }
-    void on_feature_level(std::uint32_t level) override { feature_level_.store(level, std::memory_order_relaxed); }
     void on_age_clock(const AgeClock& clock) override {
         wall_offset_ms_.store(clock.wall_offset_ms, std::memory_order_relaxed);
         running_offset_ms_.store(clock.running_offset_ms, std::memory_order_relaxed);
@@ -118,7 +116,6 @@ class ThreadedPort final : public ClientPort {
     std::atomic<bool> has_taken_{false};
     std::atomic<bool> has_requests_{false};
     std::atomic<bool> has_tasks_{false};
-    std::atomic<std::uint32_t> feature_level_{0};
     std::atomic<std::uint64_t> wall_offset_ms_{0}, running_offset_ms_{0}, running_clock_{0};
 
     // Event loop only:

@@ -4,13 +4,13 @@
 #include <chrono>
 #include <utility>
 
-#include "node/core/base/feature_level.h"
 #include "node/core/base/health_kinds.h"
 #include "node/io/config/http_options.h"
 #include "node/io/os/log.h"
 #include "node/io/os/process.h"
 #include "schema/batch/crc32c.h"
 #include "schema/topics/mqtt_topics.h"
+#include "schema/util/format.h"
 #include "schema/version.h"
 
 namespace sedge::node {
@@ -206,8 +206,6 @@ gateway::mqtt::MqttTime MqttListener::now() {
             time.monotonic_ms + ages.running_offset_ms, ages.running_clock};
 }
 
-bool MqttListener::are_writes_fenced() { return port().feature_level() >= kFeatureLevel4; }
-
 void MqttListener::authenticate(Number number, std::optional<std::string_view> user,
                                 std::optional<std::string_view> password) {
     const MqttStream* const stream = sockets_->find_stream(number);
@@ -234,7 +232,7 @@ void MqttListener::on_login(Number number, const MqttVerdict& verdict) {
         report_.on_refusal(verdict.refusal, address_of(number), verdict.detail);
     } else if (sockets_->logged_in() >= max_clients_) {
         report_.on_refusal(MqttRefusal::connections, address_of(number),
-                           "the node has its " + std::to_string(max_clients_) + " clients; see --mqtt-max-connections");
+                           formatted("the node has its {} clients; see --mqtt-max-connections", max_clients_));
         login.reason = Reason::quota_exceeded;
     } else {
         sockets_->on_logged_in(number, verdict.throttles);

@@ -52,7 +52,6 @@ class MqttListener final : public StreamListener, private gateway::mqtt::MqttEnv
     void on_stop() override;
 
     gateway::mqtt::MqttTime now() override;
-    bool are_writes_fenced() override;
     void authenticate(Number number, std::optional<std::string_view> user,
                       std::optional<std::string_view> password) override;
     void send(Number number, Buffer packets) override { sockets_->send(number, std::move(packets)); }

@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::size_t kMaxLoggedDetailBytes = 512;
 // For how long health tells of each.
-constexpr std::uint64_t kUnstoredToldMs = 10'000, kMqttGapToldMs = 3'600'000, kUnfencedMoveToldMs = 600'000;
+constexpr std::uint64_t kUnstoredToldMs = 10'000, kMqttGapToldMs = 3'600'000;
 constexpr std::uint64_t kMqttStalledMs = 20'000;  // longer than any wait that ends by itself
 
 }  // namespace
@@ -53,7 +53,6 @@ void MqttReport::set_counters(const gateway::mqtt::MqttCounters& counters, std::
     const std::lock_guard lock(mutex_);
     if (counters.unstored_messages != counters_.unstored_messages) last_unstored_ms_ = coarse_monotonic_ms();
     if (counters.gaps != counters_.gaps && losses_.empty()) last_gap_ms_ = coarse_monotonic_ms();
-    if (counters.unfenced_moves != counters_.unfenced_moves) last_unfenced_move_ms_ = coarse_monotonic_ms();
     counters_ = counters;
     sockets_ = sockets;
     logged_in_ = logged_in;
@@ -112,11 +111,6 @@ void MqttReport::add_problems(const std::string& node, std::vector<HealthProblem
                                 "' at this node have taken no message for a minute, and this node's part of the "
                                 "messages waits for them. Restart them; if they disconnect, the members at other "
                                 "nodes get that part"});
-    }
-    if (last_unfenced_move_ms_ && now_ms < *last_unfenced_move_ms_ + kUnfencedMoveToldMs) {
-        problems.push_back({HealthKind("mqtt_moved_during_upgrade"), node,
-                            "MQTT rules or partitions have changed while a node runs an older release, so messages "
-                            "from around that time may be out of order. Upgrade all nodes before the next change"});
     }
     if (last_gap_ms_ && now_ms < *last_gap_ms_ + kMqttGapToldMs) {
         problems.push_back({HealthKind("mqtt_skipping"), node,

@@ -58,7 +58,7 @@ class MqttReport {
     mutable std::mutex mutex_;
     std::array<Tally, kRefusals + gateway::mqtt::kMqttProblems> tallies_{};  // the refusals first
     gateway::mqtt::MqttCounters counters_;
-    std::optional<std::uint64_t> last_unstored_ms_, last_gap_ms_, last_unfenced_move_ms_;
+    std::optional<std::uint64_t> last_unstored_ms_, last_gap_ms_;
     std::vector<LossReport> losses_;
     std::size_t sockets_ = 0;
     std::size_t logged_in_ = 0;

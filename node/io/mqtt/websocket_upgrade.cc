@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "schema/text/ascii.h"
-#include "schema/util/base64.h"
+#include "schema/text/base64.h"
 
 namespace sedge::node {
 namespace {

@@ -43,8 +43,6 @@ class ClientPort {
 
     // Broker::Versions::access has changed: the port closes the connections that may not stay.
     virtual void on_access_changed() {}
-    // The mesh's feature level, after each loop iteration.
-    virtual void on_feature_level(std::uint32_t /*level*/) {}
     virtual void on_age_clock(const AgeClock& /*clock*/) {}
     // See Broker::Versions::mesh.
     virtual void on_mesh_changed() {}

@@ -19,14 +19,11 @@ PolledStream::Transfer outcome_of_socket(ssize_t result) {
 
 }  // namespace
 
-PolledStream::~PolledStream() {
-    SSL_free(tls_);
-    ::close(fd_);
-}
+PolledStream::~PolledStream() { SSL_free(tls_); }
 
 PolledStream::Opening PolledStream::peek_opening() const {
     unsigned char first_byte = 0;
-    const Transfer peeked = outcome_of_socket(::recv(fd_, &first_byte, 1, MSG_PEEK));
+    const Transfer peeked = outcome_of_socket(::recv(fd_.get(), &first_byte, 1, MSG_PEEK));
     if (peeked.bytes == 0) return peeked.has_ended ? Opening::ended : Opening::silent;
     return first_byte == kTlsHandshakeRecord ? Opening::tls : Opening::plain;
 }
@@ -40,7 +37,7 @@ bool PolledStream::start_tls_as_client(SSL* tls) { return adopt_tls(tls, SSL_set
 
 bool PolledStream::adopt_tls(SSL* tls, void (*set_role)(SSL*)) {
     tls_ = tls;
-    if (tls_ == nullptr || SSL_set_fd(tls_, fd_) != 1) return false;
+    if (tls_ == nullptr || SSL_set_fd(tls_, fd_.get()) != 1) return false;
     SSL_set_mode(tls_, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
     set_role(tls_);
     is_in_handshake_ = true;
@@ -48,7 +45,7 @@ bool PolledStream::adopt_tls(SSL* tls, void (*set_role)(SSL*)) {
 }
 
 PolledStream::Transfer PolledStream::read(MutableBytes space) {
-    if (tls_ == nullptr) return outcome_of_socket(::recv(fd_, space.data(), space.size(), 0));
+    if (tls_ == nullptr) return outcome_of_socket(::recv(fd_.get(), space.data(), space.size(), 0));
     if (has_tls_failed_) return {0, true};
     std::size_t bytes = 0;
     ERR_clear_error();
@@ -59,7 +56,7 @@ PolledStream::Transfer PolledStream::read(MutableBytes space) {
 }
 
 PolledStream::Transfer PolledStream::write(ByteView bytes) {
-    if (tls_ == nullptr) return outcome_of_socket(::send(fd_, bytes.data(), bytes.size(), MSG_NOSIGNAL));
+    if (tls_ == nullptr) return outcome_of_socket(::send(fd_.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL));
     if (has_tls_failed_) return {0, true};
     std::size_t written = 0;
     ERR_clear_error();
@@ -79,7 +76,7 @@ void PolledStream::end_output() {
     if (tls_ != nullptr && !has_tls_failed_ && !is_in_handshake()) SSL_shutdown(tls_);
     SSL_free(std::exchange(tls_, nullptr));
     is_read_waiting_for_output_ = false;
-    ::shutdown(fd_, SHUT_WR);
+    ::shutdown(fd_.get(), SHUT_WR);
 }
 
 bool PolledStream::has_decrypted_input() const { return tls_ != nullptr && SSL_pending(tls_) > 0; }

@@ -12,6 +12,7 @@
 #include "node/io/config/tls_context.h"
 #include "node/io/net/tls_client.h"
 #include "schema/bytes.h"
+#include "schema/util/unique_fd.h"
 
 struct ssl_st;
 
@@ -44,7 +45,7 @@ class PolledStream {
     // Ends the output and with it TLS, so that read() returns raw bytes, which are only good for discarding.
     void end_output();
 
-    int fd() const { return fd_; }
+    int fd() const { return fd_.get(); }
     bool is_tls() const { return tls_ != nullptr; }
     const ssl_st* tls() const { return tls_; }
     bool is_in_handshake() const { return is_in_handshake_; }
@@ -61,7 +62,7 @@ class PolledStream {
     Transfer outcome_of_tls(int result, std::size_t bytes);
 
     ssl_st* tls_ = nullptr;
-    const int fd_;
+    UniqueFd fd_;
     bool is_read_waiting_for_output_ = false;
     bool is_in_handshake_ = false;
     bool has_tls_failed_ = false;

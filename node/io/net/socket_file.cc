@@ -16,7 +16,7 @@ int open_unix_socket() { return ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | S
 // Returns why the path cannot be used; empty if it is free now.
 std::string remove_stale_socket(const sockaddr_un& address) {
     const char* const path = static_cast<const char*>(address.sun_path);
-    struct stat existing {};
+    struct stat existing{};
     if (::lstat(path, &existing) != 0) return {};
     if (!S_ISSOCK(existing.st_mode)) return "the path exists and is not a socket; remove it or choose another path";
     const int probe = open_unix_socket();
@@ -42,7 +42,7 @@ Result<Listener> SocketFile::listen(const std::string& path, int backlog, const 
     if (const std::string why = remove_stale_socket(address); !why.empty()) return failure(why);
 
     Listener listener(open_unix_socket(), {});
-    struct stat created {};
+    struct stat created{};
     if (listener.fd() < 0 || ::bind(listener.fd(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 ||
         ::listen(listener.fd(), backlog) != 0 || ::lstat(path.c_str(), &created) != 0) {
         return failure(errno == ENOENT ? "its directory does not exist" : std::strerror(errno));
@@ -54,7 +54,7 @@ Result<Listener> SocketFile::listen(const std::string& path, int backlog, const 
 }
 
 SocketFile::~SocketFile() {
-    struct stat current {};
+    struct stat current{};
     if (path_.empty() || ::lstat(path_.c_str(), &current) != 0) return;
     if (current.st_dev == device_ && current.st_ino == inode_) ::unlink(path_.c_str());
 }

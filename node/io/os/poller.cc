@@ -13,7 +13,7 @@
 namespace sedge::node {
 
 Poller::Watch::Watch(Poller& poller, int fd, std::function<void()> on_ready, Wait wait)
-    : poller_fd_(poller.fd_), fd_(fd), on_ready_(std::move(on_ready)) {
+    : poller_fd_(poller.fd()), fd_(fd), on_ready_(std::move(on_ready)) {
     epoll_event event{wait == Wait::readable ? EPOLLIN : EPOLLOUT, {.ptr = this}};
     if (::epoll_ctl(poller_fd_, EPOLL_CTL_ADD, fd_, &event) != 0) {
         throw std::system_error(errno, std::generic_category(), "epoll_ctl");
@@ -23,15 +23,13 @@ Poller::Watch::Watch(Poller& poller, int fd, std::function<void()> on_ready, Wai
 Poller::Watch::~Watch() { ::epoll_ctl(poller_fd_, EPOLL_CTL_DEL, fd_, nullptr); }
 
 Poller::Poller() : fd_(::epoll_create1(EPOLL_CLOEXEC)) {
-    if (fd_ < 0) throw std::system_error(errno, std::generic_category(), "epoll_create1");
+    if (!fd_.is_open()) throw std::system_error(errno, std::generic_category(), "epoll_create1");
 }
-
-Poller::~Poller() { ::close(fd_); }
 
 bool Poller::dispatch() const {
     constexpr int kMaxEvents = 128;
     std::array<epoll_event, kMaxEvents> events{};
-    const int ready = ::epoll_wait(fd_, events.data(), kMaxEvents, 0);
+    const int ready = ::epoll_wait(fd(), events.data(), kMaxEvents, 0);
     for (const epoll_event& event : std::span(events).first(static_cast<std::size_t>(std::max(ready, 0)))) {
         static_cast<const Watch*>(event.data.ptr)->on_ready_();
     }

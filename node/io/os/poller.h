@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <functional>
 
+#include "schema/util/unique_fd.h"
+
 namespace sedge::node {
 
 class Poller {
@@ -29,17 +31,16 @@ class Poller {
 
     // Throws std::system_error.
     Poller();
-    ~Poller();
     Poller(const Poller&) = delete;
     Poller& operator=(const Poller&) = delete;
 
     // Readable while a watched descriptor is ready.
-    int fd() const { return fd_; }
+    int fd() const { return fd_.get(); }
     // Never blocks. False if more descriptors may be ready; the next call starts with those.
     bool dispatch() const;
 
   private:
-    const int fd_;
+    const UniqueFd fd_;
 };
 
 }  // namespace sedge::node

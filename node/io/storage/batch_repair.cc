@@ -54,8 +54,8 @@ bool file_holds(const File& file, std::uint64_t position, const Buffer& wanted) 
 }
 
 bool is_same_file(const File& one, const File& other) {
-    struct stat first {};
-    struct stat second {};
+    struct stat first{};
+    struct stat second{};
     return ::fstat(one.descriptor(), &first) == 0 && ::fstat(other.descriptor(), &second) == 0 &&
            first.st_dev == second.st_dev && first.st_ino == second.st_ino;
 }

@@ -13,7 +13,7 @@ namespace {
 
 std::string file_system_text(const File& file) {
     constexpr std::uint32_t kFuseMagic = 0x65735546;
-    struct statfs about {};
+    struct statfs about{};
     if (::fstatfs(file.descriptor(), &about) != 0) return {};
     switch (static_cast<std::uint32_t>(about.f_type)) {
         case JFFS2_SUPER_MAGIC: return " (JFFS2)";

@@ -8,16 +8,15 @@
 #include <cstdio>
 #include <cstring>
 
-#include "node/io/storage/segment/segment_succession.h"
+#include "node/io/storage/old_formats/ownerless_segments.h"
 #include "node/io/storage/segment/segment_writer.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 namespace {
 
 constexpr std::string_view kForeignSuffix = ".foreign";
 constexpr const char* kForeignProblem = "foreign_segment";
-// A node's very first checkpoint has no acceptor id; one of the next commits does.
-constexpr std::size_t kLeadingValues = 4;
 
 // The first value header in the file, whichever segment it names.
 std::optional<ValueHeader> first_value_header(const File& file) {
@@ -60,47 +59,6 @@ bool ForeignSegments::was_overwritten(const SegmentRecord& record) const {
     return is_suspect && scan_segment(file, record.id, record.nonce).values.empty();
 }
 
-ForeignSegments::AcceptorIds ForeignSegments::acceptor_ids(std::uint64_t id, std::size_t max_values) const {
-    const File file = open(id);
-    std::vector<ScannedValue> values = scan_segment(file, id, 0).values;
-    values.resize(std::min(values.size(), max_values));
-    const std::vector<Buffer> payloads = entry_payloads(file, values, EntryType::acceptor_made);
-    return {payloads.begin(), payloads.end()};
-}
-
-// A segment's first acceptor id is the last one of the segment before it, so own segments form a chain. The exception
-// is an acceptor id that changed at a roll; that segment is recognised as the next one after the newest own segment.
-std::vector<std::uint64_t> ForeignSegments::foreign_without_owner(const Headers& unknown,
-                                                                  const std::set<std::uint64_t>& own,
-                                                                  bool has_manifest) const {
-    if (unknown.empty()) return {};
-    AcceptorIds known;
-    for (auto id = own.rbegin(); id != own.rend() && known.empty(); ++id) known = acceptor_ids(*id, SIZE_MAX);
-    if (known.empty()) return {};
-    std::uint64_t newest_own = *own.rbegin();
-    std::vector<std::uint64_t> foreign;
-    std::vector<std::uint64_t> trailing_copies;  // a cleaner's copy always has a later segment of the same node
-    for (const auto& [id, header] : unknown) {
-        const bool is_older = id < newest_own;
-        if (is_older && !has_manifest) continue;  // may hold live records from before the acceptor id changed
-        const AcceptorIds leading = acceptor_ids(id, kLeadingValues);
-        const bool has_known_id =
-            std::ranges::any_of(leading, [&](const Buffer& each) { return known.contains(each); });
-        if (has_known_id || (!is_older && is_next_segment(open(newest_own), newest_own, open(id), id))) {
-            if (is_older) continue;
-            known.merge(acceptor_ids(id, SIZE_MAX));
-            newest_own = id;
-            trailing_copies.clear();
-        } else if (!leading.empty() || is_older || header.segment_id != id) {
-            foreign.push_back(id);
-        } else if (id % 2 == 0) {
-            trailing_copies.push_back(id);
-        }
-    }
-    foreign.insert(foreign.end(), trailing_copies.begin(), trailing_copies.end());
-    return foreign;
-}
-
 Status ForeignSegments::set_aside(const Manifest* manifest, const std::optional<DurableMark>& mark) {
     std::set<std::uint64_t> listed;
     std::set<std::uint64_t> own;
@@ -113,7 +71,7 @@ Status ForeignSegments::set_aside(const Manifest* manifest, const std::optional<
             own.insert(record.id);
         }
     }
-    Headers unknown;
+    SegmentHeaders unknown;
     for (const std::string& name : names_in(directory_)) {
         const auto id = segment_id_of(name);
         if (!id || listed.contains(*id)) continue;
@@ -127,7 +85,8 @@ Status ForeignSegments::set_aside(const Manifest* manifest, const std::optional<
             unknown.emplace(*id, *header);
         }
     }
-    for (const std::uint64_t id : foreign_without_owner(unknown, own, manifest != nullptr)) foreign.push_back(id);
+    for (const std::uint64_t id : foreign_without_owner(directory_, unknown, own, manifest != nullptr))
+        foreign.push_back(id);
     for (const std::uint64_t id : foreign) {
         if (Status status = rename_aside(id); !status.ok()) return status;
     }
@@ -139,7 +98,7 @@ Status ForeignSegments::rename_aside(std::uint64_t id) const {
     const std::string path = directory_ + "/" + segment_file_name(id);
     std::string aside = path + std::string(kForeignSuffix);
     for (int number = 2; ::access(aside.c_str(), F_OK) == 0; ++number) {
-        aside = path + "." + std::to_string(number) + std::string(kForeignSuffix);
+        aside = formatted("{}.{}{}", path, number, kForeignSuffix);
     }
     const int error = std::rename(path.c_str(), aside.c_str()) == 0 ? sync_directory(directory_) : errno;
     if (error == 0) return {};

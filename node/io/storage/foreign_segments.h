@@ -3,8 +3,7 @@
 // A foreign segment brings its own checkpoint, which would replace this node's topics. So before recovery reads any
 // segment, each foreign one is renamed to NAME.seg.foreign. Its content is never changed or deleted.
 //
-// Every value header names the node that wrote it. Release 0.1 wrote 0 there; its segments are recognized by the
-// acceptor id, which is random for each data directory and is stored with each checkpoint.
+// Every value header names the node that wrote it. For format 1, see old_formats/ownerless_segments.h.
 #pragma once
 
 #include <cstdint>
@@ -35,15 +34,9 @@ class ForeignSegments {
     bool forget_removed();
 
   private:
-    using Headers = std::map<std::uint64_t, ValueHeader>;  // the first value of each file, by the id in its name
-    using AcceptorIds = std::set<Buffer>;
-
     File open(std::uint64_t id) const;
     bool has_other_owner(const ValueHeader& header) const { return header.owner != 0 && header.owner != node_id_; }
     bool was_overwritten(const SegmentRecord& record) const;
-    AcceptorIds acceptor_ids(std::uint64_t id, std::size_t max_values) const;
-    std::vector<std::uint64_t> foreign_without_owner(const Headers& unknown, const std::set<std::uint64_t>& own,
-                                                     bool has_manifest) const;
     Status rename_aside(std::uint64_t id) const;
     void report();
 

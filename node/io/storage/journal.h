@@ -84,8 +84,6 @@ class Journal {
     virtual void read(ReadEffect request) = 0;
     // Event loop only. Reads on the calling thread; nullopt if the caller must use read().
     virtual std::optional<ReadResult> read_inline(const ReadRecords& /*request*/) { return std::nullopt; }
-    // The mesh's; the journal uses a new format only from its level on.
-    virtual void on_feature_level(std::uint32_t /*level*/) {}
     virtual void release(const ReleaseRecords& release) = 0;
     // Event loop only: what happened since the last call.
     virtual Completed collect() = 0;

@@ -23,7 +23,7 @@ void JournalCatalogue::add_segment(std::shared_ptr<Segment> segment) {
 
 void JournalCatalogue::add_batches(std::uint64_t segment_id, const std::vector<SegmentWriter::Placed>& batches) {
     std::vector<std::uint64_t> earliest_ms(batches.size());
-    for (std::size_t i = 0; i < batches.size() && has_min_timestamps_; ++i) earliest_ms[i] = min_timestamp_of(batches[i].batch.view());
+    for (std::size_t i = 0; i < batches.size(); ++i) earliest_ms[i] = min_timestamp_of(batches[i].batch.view());
     const std::lock_guard lock(mutex_);
     SegmentIndexBuilder& index = *segments_.at(segment_id)->open;
     for (std::size_t i = 0; i < batches.size(); ++i) {

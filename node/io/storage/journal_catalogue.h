@@ -43,10 +43,6 @@ class JournalCatalogue {
   public:
     JournalCatalogue(std::size_t max_open_files, HealthBoard& health) : files_(max_open_files), health_(health) {}
 
-    // From feature level 3 on, the indexes say how early their records are. Any thread.
-    void allow_min_timestamps() { has_min_timestamps_ = true; }
-    bool has_min_timestamps() const { return has_min_timestamps_; }
-
     // --- Segments, in the order of their ids ---
     void add_segment(std::shared_ptr<Segment> segment);
     void add_batches(std::uint64_t segment_id, const std::vector<SegmentWriter::Placed>& batches);
@@ -142,7 +138,6 @@ class JournalCatalogue {
 
     OpenFiles files_;
     HealthBoard& health_;
-    std::atomic<bool> has_min_timestamps_ = false;
     mutable std::mutex mutex_;
     std::map<std::uint64_t, std::shared_ptr<Segment>> segments_;
     std::uint64_t newest_id_ = 0;

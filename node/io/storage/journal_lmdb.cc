@@ -9,7 +9,6 @@
 #include <optional>
 #include <thread>
 
-#include "node/core/base/feature_level.h"
 #include "node/io/os/segment_size.h"
 #include "node/io/storage/journal.h"
 #include "node/io/storage/journal_catalogue.h"
@@ -152,10 +151,6 @@ class LmdbJournal final : public Journal {
         done.room = room_;
         done.problems_changed = health_.take_changed();
         return done;
-    }
-
-    void on_feature_level(std::uint32_t level) override {
-        if (level >= kFeatureLevel3 && !catalogue_.has_min_timestamps()) catalogue_.allow_min_timestamps();
     }
 
     std::uint64_t synced_to() const override { return writer_.counts().synced_to; }

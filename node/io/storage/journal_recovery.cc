@@ -6,7 +6,7 @@
 #include <cerrno>
 #include <cstring>
 
-#include "node/io/storage/segment/segment_acquittal.h"
+#include "node/io/storage/old_formats/segment_acquittal.h"
 #include "node/io/storage/segment/segment_rebuild.h"
 #include "node/io/storage/segment/segment_writer.h"
 

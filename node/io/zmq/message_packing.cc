@@ -50,7 +50,7 @@ std::vector<ByteView> plain_frames_of(ByteView plain) {
 void MessagePacker::pack(std::uint64_t now_ms, Packing packing, Buffer& header, std::vector<SharedBytes>& body,
                          std::size_t kept_bytes) {
     if (std::exchange(second_, now_ms / 1000) != now_ms / 1000) messages_ = 0;
-    if (packing == Packing::none || ++messages_ > kMaxPackedPerSecond) return;
+    if (++messages_ > kMaxPackedPerSecond) return;
     std::size_t bytes = kPackedSizeBytes + header.size();
     for (const SharedBytes& frame : body) bytes += kPackedSizeBytes + frame.size();
     if (bytes > kMaxPackedPlainBytes || body.size() >= limits::kMaxFramesPerMessage) return;

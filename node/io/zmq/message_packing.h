@@ -16,7 +16,6 @@
 namespace sedge::node {
 
 enum class Packing : std::uint8_t {
-    none,
     // Under CURVE. A packed size would tell an eavesdropper who may write whether others have written the same.
     headers,
     all_frames,

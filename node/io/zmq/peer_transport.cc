@@ -4,7 +4,6 @@
 #include <exception>
 #include <utility>
 
-#include "node/core/base/feature_level.h"
 #include "node/io/net/listener.h"
 
 namespace sedge::node {
@@ -102,10 +101,6 @@ bool PeerTransport::unpack(ZmqInbound& message) {
     const ConnectionNumber from = incoming_.sender_connection();
     if (!unpackers_.contains(from)) std::erase_if(unpackers_, [this](const auto& each) { return !incoming_.is_open(each.first); });
     return message.expand(unpackers_[from].unpack(message.bytes(0)));
-}
-
-void PeerTransport::on_feature_level(std::uint32_t level) {
-    if (level >= kFeatureLevel4) packing_ = options_.security.keys ? Packing::headers : Packing::all_frames;
 }
 
 // --- Links ---
@@ -240,7 +235,7 @@ void PeerTransport::send(SendPeer&& message, std::uint64_t now_ms) {
 }
 
 void PeerTransport::send_now(Link& link, SendPeer&& message) {
-    if (message.is_routine && link.dealer->is_connected()) link.packer.pack(link.used_ms, packing_, message.header, message.body);
+    if (message.is_routine && link.dealer->is_connected()) link.packer.pack(link.used_ms, packing(), message.header, message.body);
     const std::size_t bytes = size_of(message);
     std::shared_ptr<void> receipt;
     if (bytes >= kCountedBytes) receipt = std::make_shared<Receipt>(link.waiting, bytes);

@@ -93,8 +93,7 @@ class PeerTransport {
     };
     Statistics statistics() const;
 
-    void on_feature_level(std::uint32_t level);
-    Packing packing() const { return packing_; }
+    Packing packing() const { return options_.security.keys ? Packing::headers : Packing::all_frames; }
 
     // For further sockets between nodes.
     NetworkThread& network() { return network_; }
@@ -137,7 +136,6 @@ class PeerTransport {
     ListeningSocket incoming_;
     PeerNames names_;
     Links links_;
-    Packing packing_ = Packing::none;
     std::map<ConnectionNumber, MessageUnpacker> unpackers_;
     std::map<std::string, RefusingPeer> refusing_;  // by address
     std::vector<int> monitor_fds_;

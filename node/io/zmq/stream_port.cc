@@ -56,7 +56,7 @@ void StreamPort::add_fds(std::vector<pollfd>& fds) const {
 
 void StreamPort::pack(std::uint64_t now_ms, Packing packing, Publish& publication) {
     std::erase_if(strangers_, [this](ConnectionNumber each) { return !xpub_.is_open(each); });
-    if (packing == Packing::none || !strangers_.empty()) return;
+    if (!strangers_.empty()) return;
     if (packers_.size() > kMaxSubscriptions) packers_.clear();
     Buffer& header = publication.header;
     packers_[Buffer(header.begin(), header.begin() + kRecordsTopicBytes)].pack(now_ms, packing, header,

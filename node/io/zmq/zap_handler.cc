@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "node/io/zmq/zmq_message.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 namespace {
@@ -61,7 +62,7 @@ void ZapHandler::remove(JudgeId judge) {
 }
 
 std::string ZapHandler::domain_of(JudgeId judge, ConnectionNumber connection) {
-    return std::to_string(judge) + "/" + std::to_string(connection);
+    return formatted("{}/{}", judge, connection);
 }
 
 void ZapHandler::serve() {

@@ -51,7 +51,7 @@ def print_table(rows: dict[str, Row]) -> None:
         lines.append([name, *figures, *map(row.ratio, PEERS)])
     widths = [max(map(len, column)) for column in zip(*lines, strict=True)]
     for first, *cells in lines:
-        print(first.ljust(widths[0]), *map(str.rjust, cells, widths[1:]), sep="  ")
+        print(first.ljust(widths[0]), *map(str.rjust, cells, widths[1:], strict=True), sep="  ")
     print(
         "\nSedge and 'Kafka, fsync' (flush.messages=1) sync before they acknowledge; 'Kafka' does not."
         "\nMemory is that of the largest broker. Both columns of Kafka use the same brokers."

@@ -85,7 +85,7 @@ def read_options() -> argparse.Namespace:
     return options
 
 
-def run(name: str, options: argparse.Namespace, results: "multiprocessing.SimpleQueue[tuple[str, Counts]]") -> None:
+def run(name: str, options: argparse.Namespace, results: multiprocessing.SimpleQueue[tuple[str, Counts]]) -> None:
     with tempfile.TemporaryDirectory(prefix="sedge-site-", dir=options.dir) as folder, Boxes() as boxes:
         boxes.set_up(Path(folder), options.card and name != "cut", options.radio or name == "radio")
         results.put((name, RUNS[name](boxes, options)))

@@ -4,12 +4,12 @@ import os
 import sys
 import time
 
-import fusepy
+import fuse
 
 SYNC_S, READ_BYTES_PER_S, WRITTEN_BYTES_PER_S = 0.015, 20e6, 10e6
 
 
-class SlowFiles(fusepy.Operations):  # type: ignore[misc]
+class SlowFiles(fuse.Operations):  # type: ignore[misc]
     def __init__(self, folder: str) -> None:
         self.folder = folder
 
@@ -36,4 +36,4 @@ class SlowFiles(fusepy.Operations):  # type: ignore[misc]
 
 
 if __name__ == "__main__":
-    fusepy.FUSE(SlowFiles(sys.argv[1]), sys.argv[2], foreground=True, nothreads=True, big_writes=True)
+    fuse.FUSE(SlowFiles(sys.argv[1]), sys.argv[2], foreground=True, nothreads=True, big_writes=True)

@@ -41,7 +41,7 @@ def store(sedge, *values):
         sedge.run("produce", "t", "--input", "raw", stdin=value)
 
 
-@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "cp1252"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig"])
 def test_a_spreadsheet_of_another_country(sedge, encoding):
     text = "Målinger;;\r\n\r\nTid;Måler;Grader\r\n01.03.2025 13:00;kjele €;71,5\r\n01.07.2025 14:00;007;\r\n"
     columns = ("--key-column", "Måler", "--time-column", "tid", "--time-zone", "Europe/Oslo")

@@ -34,9 +34,6 @@ def saved_forms(text):
     yield text.rstrip("\n").encode()
     yield ("\n" + text.replace("\n", "\n \n") + "\x1a").encode()
     yield b"".join(line.encode("utf-8-sig") for line in text.splitlines(keepends=True))
-    for encoding in ("utf-16-le", "utf-16-be", "utf-32-le", "utf-32-be"):
-        yield ("\ufeff" + text).encode(encoding)
-        yield text.encode(encoding)
 
 
 @pytest.mark.parametrize("text, options", [(KEYED, ("-K", ":")), (JSON_LINES, ("--input", "json"))])
@@ -52,7 +49,7 @@ def test_json_may_be_one_document(sedge):
     texts = [json.dumps(whole, indent=indent) for whole in (array, {"records": array}) for indent in (None, 2)]
     texts.append(json.dumps(array).replace("},", "},\r\n"))
     for text in (*texts, "[]"):
-        for encoding in ("utf-8-sig", "utf-16"):
+        for encoding in ("utf-8-sig", "utf-8"):
             sedge.run("produce", "t", "--input", "json", stdin=text.encode(encoding))
     assert pairs(sedge) == KEYED_RECORDS * 2 * len(texts)
 
@@ -86,10 +83,11 @@ def test_lines_without_keys_stay_byte_for_byte(sedge):
 def test_unreadable_input_is_named_and_not_stored(sedge):
     for options, data, cause in (
         (("-K", ":"), b"a:1\rb:2\r", b"-D '\\r'"),
-        (("-K", ":"), "a:1".encode("utf-16") + b"\x00\xd8x\x00", b"UTF-16"),
+        (("-K", ":"), "a:1".encode("utf-16"), b"line 1 is not UTF-8"),
+        ((), "a\n".encode("utf-16"), b"iconv -f UTF-16"),
         (("--input", "json"), b'{"temperature": 21}\n', b'"temperature" is not a field'),
         (("--input", "json"), b'{\n  "value": "x"\n}\n' * 2, b"jq -c"),
-        (("--input", "json"), b'{"value": "k\xfcche"}\n', b"UTF-8"),
+        (("--input", "json"), b'{"value": "k\xfcche"}\n', b"iconv"),
     ):
         done = sedge.run("produce", "t", *options, stdin=data, ok=False)
         assert done.returncode == 5 and cause in done.stderr, done.stderr
@@ -115,6 +113,13 @@ def test_json_goes_in_as_it_came_out(sedge):
     sedge.run("topic", "create", "copy")
     sedge.run("produce", "copy", "--input", "json", stdin=sedge.run("--json", "consume", "t", "-e").stdout)
     assert [record | {"topic": "t"} for record in records(sedge, "copy")] == first
+
+
+def test_a_csv_file_in_another_encoding_is_never_misread(sedge):
+    for encoding, cause in (("cp1250", b"line 3 is not UTF-8"), ("utf-16", b"iconv -f UTF-16")):
+        done = sedge.run("produce", "t", "--input", "csv", stdin="town\nOslo\nŁódź\n".encode(encoding), ok=False)
+        assert done.returncode == 2 and cause in done.stderr, done.stderr
+    assert records(sedge) == []
 
 
 def test_input_that_may_be_misunderstood_gets_a_note(sedge):

@@ -97,7 +97,7 @@ class MockBroker:
         self._tls = tls
         self._sockets = [socket.create_server(("127.0.0.1", self.port))]
 
-    def __enter__(self) -> "MockBroker":
+    def __enter__(self) -> MockBroker:
         threading.Thread(target=self._accept, daemon=True).start()
         return self
 
@@ -131,7 +131,7 @@ class MockBroker:
                 pass
         except BrokenRule as rule:
             self.broken_rules.append(str(rule))
-        except (OSError, IndexError):
+        except OSError, IndexError:
             pass  # the client has gone, perhaps within a packet
         finally:
             connection.close()

@@ -18,13 +18,13 @@ class Tinyproxy:
         self.port, self.login, self._more_ports = port, login, more_ports
         self._settings, self._log = folder / "tinyproxy.conf", folder / "tinyproxy.log"
 
-    def __enter__(self) -> "Tinyproxy":
+    def __enter__(self) -> Tinyproxy:
         return self.start()
 
     def __exit__(self, *_: object) -> None:
         self.kill()
 
-    def start(self) -> "Tinyproxy":
+    def start(self) -> Tinyproxy:
         host, port = self.address.split(":")
         lines = [f"Listen {host}", f"Port {port}", f"ConnectPort {self.port}", "Timeout 600", "MaxClients 100"]
         lines += [f"ConnectPort {each}" for each in self._more_ports]

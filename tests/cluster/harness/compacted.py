@@ -134,7 +134,7 @@ class PeakMemory:
         self.ended = threading.Event()
         self.thread = threading.Thread(target=self._sample)
 
-    def __enter__(self) -> "PeakMemory":
+    def __enter__(self) -> PeakMemory:
         self.thread.start()
         return self
 
@@ -146,5 +146,5 @@ class PeakMemory:
         while not self.ended.wait(0.02):
             try:
                 self.megabytes = max(self.megabytes, self.node.memory_kb() / 1024)
-            except (OSError, AssertionError):  # the process has just ended
+            except OSError, AssertionError:  # the process has just ended
                 continue

@@ -48,13 +48,13 @@ class Mosquitto:
     def options(self) -> list[str]:
         return ["--mqtt-listen", self.address]
 
-    def __enter__(self) -> "Mosquitto":
+    def __enter__(self) -> Mosquitto:
         return self.start()
 
     def __exit__(self, *_: object) -> None:
         self.kill()
 
-    def start(self) -> "Mosquitto":
+    def start(self) -> Mosquitto:
         host, port = self.address.split(":")
         usual = ["user root", "persistence true", f"persistence_location {self.folder}/", f"listener {port} {host}"]
         path = self.folder / "mosquitto.conf"

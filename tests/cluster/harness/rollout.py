@@ -65,8 +65,7 @@ class Rollout:
             reader.wait_complete()
 
     def _check_stream(self):
-        if all(node.program == BIN / "sedged" for node in self.mesh.nodes):  # release 0.1 has no stream
-            check_stream_carries_records(self.mesh, self.mesh.leader("t"))
+        check_stream_carries_records(self.mesh, self.mesh.leader("t"))
 
     def _start_clients(self, keys):
         """They keep these keys, whatever the nodes are given later."""

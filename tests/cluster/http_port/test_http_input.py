@@ -1,7 +1,5 @@
 """The JSON API reads a body as `sedge produce` reads a file."""
 
-import json
-
 import pytest
 
 from http_client import Api
@@ -16,15 +14,10 @@ def api(node):
     return api
 
 
-def test_wide_text_is_converted(api):
-    values = ["küche", "€ 🔥"]
-    array = json.dumps([{"value": value} for value in values], indent=1, ensure_ascii=False)
-    for encoding in ("utf-16-le", "utf-16-be", "utf-32-le", "utf-32-be"):
-        for form, text in (("lines", "\r\n".join(values)), ("json", array)):
-            api.ok("POST", f"{RECORDS}?input={form}", ("\ufeff" + text).encode(encoding))
-    for ending in (b"x", b"\x00\xdc", b"\x00\xd8"):
-        assert "UTF-16" in api.refusal("POST", RECORDS + "?input=lines", "a\n".encode("utf-16") + ending)
-    assert api.values(RECORDS) == values * 8
+def test_text_that_is_not_utf_8_is_refused(api):
+    for form, body in (("lines", "a\n".encode("utf-16")), ("json", '{"value": "küche"}'.encode("cp1252"))):
+        assert "iconv" in api.refusal("POST", f"{RECORDS}?input={form}", body)
+    assert api.values(RECORDS) == []
 
 
 def test_delimiters(api):

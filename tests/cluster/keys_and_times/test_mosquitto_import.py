@@ -127,7 +127,7 @@ def test_imported_users_get_the_same_answers(node, files):
     assert Api(node, "valve:valve's secret").get("/session")["user"] == "valve"
 
 
-@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-8"])
 def test_files_that_were_saved_on_windows_read_alike(node, files, encoding):
     clean = imported(node, *files, "--dry-run")
     for each in files:

@@ -312,8 +312,6 @@ def test_the_file_may_have_passed_through_windows(hub, site, tmp_path):
     forms = {
         "crlf": crlf.encode(),
         "bom": text[text.index("mesh_key") :].encode("utf-8-sig") + text[: text.index("mesh_key")].encode(),
-        "utf16le": ("\ufeff" + crlf).encode("utf-16-le"),
-        "utf16be": ("\ufeff" + text.rstrip()).encode("utf-16-be"),
     }
     for user, content in forms.items():
         (tmp_path / user).write_bytes(content)
@@ -329,7 +327,7 @@ def test_a_file_that_is_cut_short_makes_no_link(hub, site, tmp_path):
         (text[:-2].encode(), b"cut short"),
         (text[: text.index("secret_key")].encode(), b"cut short"),
         (text[: text.index("mesh_key") + 20].encode(), b"cut short"),
-        (text.encode("utf-16")[:-9], b"cut short"),
+        (text.encode("utf-16"), b"iconv -f UTF-16"),
         (b"", b"not one of `sedge invite create`"),
         (hub.keys.admin.secret_file.read_bytes(), b"not one of `sedge invite create`"),
     ):

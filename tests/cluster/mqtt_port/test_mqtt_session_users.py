@@ -102,7 +102,6 @@ def test_users_and_sessions_from_different_runs_are_not_matched_by_name(node, ne
 
 def test_an_open_node_gives_the_devices_their_restored_sessions(node, new_node, tmp_path):
     Sedge(node).run("backup", tmp_path / "backup")
-    assert (tmp_path / "backup/manifest").read_bytes().startswith(b"sedge-backup 3\n")
     other = with_mqtt(new_node("new")).start()
     restore(other, tmp_path / "backup")
     assert sessions(other) == [True, True]

@@ -35,7 +35,7 @@ def kinds(node):
 def status_with(node, tls):
     try:
         return Api(node, tls=tls).status("/topics")
-    except (ssl.SSLError, ConnectionError):
+    except ssl.SSLError, ConnectionError:
         return "refused"
 
 

@@ -24,7 +24,7 @@ def in_1970(tmp_path):
 def is_served(node, tls):
     try:
         return Api(node, tls=tls).status("/topics") == 200
-    except (ssl.SSLError, ConnectionError):
+    except ssl.SSLError, ConnectionError:
         return False
 
 

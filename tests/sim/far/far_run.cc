@@ -171,8 +171,7 @@ void FarRun::write_later() {
         ProduceRequest request;
         request.topic = kPushedTopic;
         request.partition = partition_of_key(as_bytes(key), partitions_);
-        world_.call(
-            *site_, request, [](const ResponseBody* /*response*/) {}, batch.finish());
+        world_.call(*site_, request, [](const ResponseBody* /*response*/) {}, batch.finish());
         write_later();
     });
 }

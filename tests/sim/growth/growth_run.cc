@@ -65,7 +65,6 @@ class GrowthRun {
 
 void GrowthRun::run() {
     world_.ledger().ignore();
-    world_.until([this] { return site_.feature_level(0) >= node::kFeatureLevel3; }, 30'000'000);
     world_.ask(site_,
                CreateTopicRequest{kGrowingTopic,
                                   partitions_,

@@ -4,7 +4,6 @@
 #include <array>
 #include <list>
 
-#include "node/core/base/feature_level.h"
 #include "node/core/peer/peer_envelope.h"
 #include "tests/sim/kafka/model_committers.h"
 #include "tests/sim/kafka/model_members.h"
@@ -72,10 +71,6 @@ void KafkaRun::form_mesh() {
         site.start(index);
     }
     world_.pass(2'500);
-    for (std::size_t index = 0; index < site.size(); ++index) {
-        require(world_.until([&] { return site.feature_level(index) >= node::kFeatureLevel4; }),
-                "a new mesh reaches the newest feature level");
-    }
     for (const char* topic : {"t", "purged"}) {
         const CreateTopicRequest request{topic,
                                          ModelProducer::kPartitions,

@@ -38,8 +38,6 @@ class KafkaWire final : public kafka::KafkaEnvironment, public std::enable_share
     void authenticate(kafka::SaslMechanism mechanism, std::string_view token,
                       std::function<void(const kafka::SaslStep&)> done) override;
     std::uint64_t random_number() override { return time_.random.next(); }
-    bool has_consumer_protocol() override { return true; }
-    bool is_mesh_upgraded() override { return true; }
     void on_request() override {}
     void on_refusal(kafka::KafkaRefusal reason, std::string_view detail) override;
     void on_skipped_loss(std::string_view /*topic*/, std::uint32_t /*partition*/, std::uint64_t /*from*/,

@@ -73,10 +73,7 @@ std::unique_ptr<MeshNode> Site::make_node(std::size_t index) {
         });
     };
     out.on_written = out.on_stored = [](const node::JournalEntry&) {};
-    out.on_effects = [this, index](const node::Effects& effects) {
-        feature_levels_[index] = effects.feature_level;
-        age_clocks_[index] = effects.age_clock;
-    };
+    out.on_effects = [this, index](const node::Effects& effects) { age_clocks_[index] = effects.age_clock; };
     return std::make_unique<MeshNode>(index, time_.random.fork(), MeshBug::none, std::move(out));
 }
 

@@ -65,8 +65,6 @@ class Site {
     void set_default_retention(std::uint64_t retention_ms) { settings_.default_retention_ms = retention_ms; }
     void use_keys() { settings_.has_keys = true; }
     MeshNode& node(std::size_t index) { return *nodes_[index]; }
-    // The mesh's, as far as the node knows; 0 before its first turn.
-    std::uint32_t feature_level(std::size_t index) { return feature_levels_[index]; }
     const node::AgeClock& age_clock(std::size_t index) { return age_clocks_[index]; }
 
     // --- Clients ---
@@ -117,7 +115,6 @@ class Site {
     std::vector<std::unique_ptr<MeshNode>> nodes_;
     std::unique_ptr<MeshStream> stream_;
     std::map<std::string, Client> clients_;
-    std::map<std::size_t, std::uint32_t> feature_levels_;
     std::map<std::size_t, node::AgeClock> age_clocks_;
     std::uint64_t connections_ = 0;
     std::vector<std::uint64_t> isolated_until_us_, stalled_until_us_, uninformed_until_us_;

@@ -25,10 +25,6 @@ class CommitLedger {
         std::uint64_t asked_us = 0;  // when the request was sent
     };
 
-    // `check_level` throws if the mesh is below feature level 2.
-    explicit CommitLedger(std::function<void()> check_level) : check_level_(std::move(check_level)) {}
-    void on_new_form() const { check_level_(); }
-
     void on_granted(const Place& place, const Grant& grant);
     // The grant to another member that was requested after `since_us`; null if there is none.
     const Grant* successor(const Place& place, const std::string& member, std::uint64_t since_us) const;
@@ -44,7 +40,6 @@ class CommitLedger {
     std::uint32_t newest_generation() const { return newest_generation_; }
 
   private:
-    std::function<void()> check_level_;
     std::map<Place, Grant> grants_;  // the one that was requested last
     Offsets acknowledged_;
     std::uint32_t newest_generation_ = 0;

@@ -17,9 +17,7 @@ using node::EntryType;
 
 void MeshChecks::on_written(std::size_t index, const node::JournalEntry& entry) {
     world_.known_topics.on_written(entry);
-    if (world_.users && world_.users->on_written(entry)) check_feature_level("a user is stored");
-    if (entry.type == EntryType::running_time) check_feature_level("running time is stored");
-    if (entry.type == EntryType::compacted) check_feature_level("a compacted log is stored");
+    if (world_.users) world_.users->on_written(entry);
     if (entry.type == EntryType::batch) world_.retention.on_batch(world_.clock.now_ms(), entry);
     if (entry.type != EntryType::log_start) return;
     world_.last_per_partition_us = world_.clock.now_us();  // retention wakes a quiet partition, and its next heartbeat reports the start
@@ -102,9 +100,10 @@ void MeshChecks::check_leaders(MeshNode& node) {
     if (!world_.ledger.wrong().empty()) violated(world_.ledger.wrong());
 }
 
-// Every node knows the first one, so the level cannot rise before that one is upgraded or replaced.
+// Every node knows the first one, so the level cannot rise before that one is upgraded, replaced or removed.
 void MeshChecks::check_feature_level(std::string_view what) const {
-    if (world_.nodes[0]->id() == 1 && world_.nodes[0]->feature_level == node::kFirstFeatureLevel) violated(std::string(what) + " while a node has feature level 1");
+    if (world_.retirements.revision != 0) return;  // its removal may have begun
+    if (world_.nodes[0]->id() == 1 && world_.nodes[0]->feature_level == node::kOldestFeatureLevel) violated(std::string(what) + " while a node has an older feature level");
 }
 
 // Who leads and follows, as it changes.

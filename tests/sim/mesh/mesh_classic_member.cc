@@ -88,7 +88,6 @@ class MeshClassicMember final : public FencedMember {
     }
 
     void on_joined(const JoinGroupResponse& joined) {
-        group_->ledger.on_new_form();
         const bool is_restart = id_.empty() && !joined.must_join_again && joined.generation == newest_when_asked_;
         if (is_restart) world_.mark("static members restarted");
         id_ = joined.member;

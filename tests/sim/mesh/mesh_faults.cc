@@ -270,11 +270,8 @@ void MeshFaults::heal() {
     end_faults();
     world_.clock.mend();
     // Repair is promised once all nodes are upgraded, so an operator who is told of damage finishes the upgrade.
-    const bool is_damaged = std::ranges::any_of(world_.nodes, [](const auto& each) { return each->disk().is_damaged(); });
     for (std::size_t i = 0; i < world_.nodes.size(); ++i) {
         world_.nodes[i]->clock_ahead_ms = 0;
-        if (is_damaged && std::exchange(world_.nodes[i]->feature_level, node::kNewestFeatureLevel) < node::kNewestFeatureLevel && world_.nodes[i]->running())
-            end(i, false);
         if (!world_.nodes[i]->running()) restart_later(i);
     }
     for (const auto& client : world_.clients) client->winding_down = true;

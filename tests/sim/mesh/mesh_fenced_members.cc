@@ -54,9 +54,8 @@ void FencedMember::retry(std::uint64_t now_us) {
 }
 
 void add_fenced_members(std::vector<std::unique_ptr<MeshClient>>& clients, Random& random, ClientWorld& world,
-                        const std::vector<MeshTopic>& topics, bool is_classic, bool fences_nobody,
-                        std::function<void()> check_level) {
-    const auto group = std::make_shared<FencedGroup>(FencedGroup{CommitLedger(std::move(check_level))});
+                        const std::vector<MeshTopic>& topics, bool is_classic, bool fences_nobody) {
+    const auto group = std::make_shared<FencedGroup>();
     group->fences_nobody = fences_nobody;
     for (const MeshTopic& topic : topics)
         for (std::uint32_t i = 0; i < topic.partitions; ++i) group->places.emplace_back(topic.name, i);

@@ -56,9 +56,8 @@ std::unique_ptr<MeshClient> make_static_member(std::string name, Random random, 
 std::unique_ptr<MeshClient> make_classic_member(std::string name, Random random, ClientWorld& world,
                                                 std::shared_ptr<FencedGroup> group, std::string instance);
 
-// Adds a group's members. `check_level`: see CommitLedger.
+// Adds a group's members.
 void add_fenced_members(std::vector<std::unique_ptr<MeshClient>>& clients, Random& random, ClientWorld& world,
-                        const std::vector<MeshTopic>& topics, bool is_classic, bool fences_nobody,
-                        std::function<void()> check_level);
+                        const std::vector<MeshTopic>& topics, bool is_classic, bool fences_nobody);
 
 }  // namespace sedge::sim

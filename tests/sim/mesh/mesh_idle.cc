@@ -19,7 +19,6 @@ void MeshChecks::observe_idle_traffic(node::PeerKind kind) {
     if (kind == replica_heartbeat) world_.mark("heartbeats for quiet partitions");
     if (kind == heartbeat_mismatch) world_.mark("quiet partitions woken by a mismatch");
     if (kind == replica_heartbeat || kind == register_summary) {
-        check_feature_level("a summary of feature level 2 is sent");
         world_.may_go_quiet = true;
     }
     if (kind == follow || kind == chunks || kind == progress || kind == register_digest) {

@@ -100,7 +100,8 @@ void MeshLosses::wipe_somebody() {
 // In a batch that another node has too, in a log that is whole and in sync, and that no move under way is about to drop.
 void MeshLosses::flip_bits() {
     const std::size_t victim = world_.random.index(world_.nodes.size());
-    if (world_.nodes[victim]->budget) return;  // the other node may drop its copy at any time
+    // A node with a budget may drop the other copy at any time.
+    if (std::ranges::any_of(world_.nodes, [](const auto& each) { return each->budget.has_value(); })) return;
     MeshDisk& disk = world_.nodes[victim]->disk();
     for (const MeshTopic& topic : world_.topics) {
         const auto id = world_.known_topics.id_of(topic.name);

@@ -68,11 +68,8 @@ void MeshLosses::put_back(std::size_t victim, const std::shared_ptr<const MeshBa
     if (world_.calm || tries == 0 || world_.nodes[victim]->id() != backup->id) return;
     review_lie();
     bool votes_survive = votes_survive_rollback(victim, *backup);
-    // Voters copy each other's votes from feature level 2 on.
-    const auto is_upgraded = [](const auto& each) { return each->feature_level >= node::kFeatureLevel2; };
-    const bool is_covered = votes_survive || std::ranges::all_of(world_.nodes, is_upgraded);
     // While a copy runs it may be the one that has gone on, and its disk goes with it.
-    if (world_.lie || world_.twin || world_.in_peace() || !is_covered || !survives_loss_of(victim) ||
+    if (world_.lie || world_.twin || world_.in_peace() || !survives_loss_of(victim) ||
         !voters_survive_loss_of(victim)) {
         world_.events.schedule(world_.clock.now_us() + kRetryPutBackUs,
                                [this, victim, backup, tries] { put_back(victim, backup, tries - 1); });
@@ -85,7 +82,6 @@ void MeshLosses::put_back(std::size_t victim, const std::shared_ptr<const MeshBa
     if (world_.nodes[victim]->running()) faults_.end(victim, world_.random.one_in(2));
     // A write that was under way may have reached the disk as the node ended.
     votes_survive = votes_survive && votes_survive_rollback(victim, *backup);
-    if (!votes_survive && !std::ranges::all_of(world_.nodes, is_upgraded)) return faults_.restart_later(victim);
     const bool needs_peace = !votes_survive || world_.settings.isr_wait_ms != UINT64_MAX;
     world_.note(world_.nodes[victim]->name() + " is given its disk of commit " +
                 std::to_string(backup->disk.commits()));

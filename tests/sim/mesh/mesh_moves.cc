@@ -23,6 +23,7 @@ constexpr std::uint64_t kMoverSeed = 0x6d6f7665;
 void MeshScaling::make_mover() {
     if (!world_.scenario.has_moves && (&world_.scenario != &mixed_scenario() || world_.options.seed % 3 != 0)) return;
     std::vector<std::string> names;
+    names.reserve(world_.topics.size());
     for (const MeshTopic& topic : world_.topics) names.push_back(topic.name);
     if (world_.scenario.has_group) names.emplace_back(kGroupsTopic);
     auto mover = std::make_unique<MeshMover>(Random(world_.options.seed ^ kMoverSeed), world_.client_world,
@@ -31,7 +32,7 @@ void MeshScaling::make_mover() {
     if (world_.scenario.alters_topics) mover->alter_topics_too();
     world_.clients.push_back(std::move(mover));
     world_.known_topics.expect_moves();
-    world_.client_world.copies_producers = world_.nodes.front()->feature_level >= node::kFeatureLevel2;
+    world_.client_world.copies_producers = true;
 }
 
 // A disk from before a partition's first move serves it alone again until it hears of the move. The clients of this
@@ -49,13 +50,12 @@ void MeshScaling::check_move_entry(std::size_t index, const node::JournalEntry& 
     using node::EntryType;
     if (entry.type == EntryType::log_adopted) world_.mark("lone logs replicated");
     if (entry.type == EntryType::producers_copied) {
-        checks_.check_feature_level("producers are copied");
         world_.mark("producers copied");
     }
     if (entry.type == EntryType::topic_altered || entry.type == EntryType::topic_created) {
         const auto topic = node::decode_topic(entry.payload.view());
         require(topic.has_value(), "the description of a topic does not parse");
-        if (topic->placement.version != 0) checks_.check_feature_level("a placement is stored");
+        if (topic->config.automatic) checks_.check_feature_level("automatic settings are stored");
         world_.placement.on_description(*topic);
     }
     if (entry.type != EntryType::log_made || node::decode_number(entry.payload.view()) != 0u) return;

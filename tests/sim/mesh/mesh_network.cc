@@ -80,17 +80,6 @@ void MeshNetwork::observe(const Link& link, const node::PeerEnvelope& envelope) 
     switch (envelope.kind) {
         case PeerKind::register_request:
         case PeerKind::register_news: world_.ledger.on_message(envelope.kind, envelope.payload); break;
-        case PeerKind::repair_request:
-        case PeerKind::load_question:
-        case PeerKind::log_ends: checks_.check_feature_level("a message of feature level 2 is sent"); break;
-        case PeerKind::vote_request:
-            require(link.second >= world_.nodes.size() || world_.nodes[link.second]->id() != envelope.to.value || world_.nodes[link.second]->feature_level >= node::kFeatureLevel2,
-                    "a node of feature level 1 is asked for its votes");
-            break;
-        case PeerKind::stream_offer:
-            require(link.second >= world_.nodes.size() || world_.nodes[link.second]->id() != envelope.to.value || world_.nodes[link.second]->feature_level >= node::kFeatureLevel2,
-                    "a node of feature level 1 is offered the stream");
-            break;
         case PeerKind::register_reply: {
             const auto answer = node::decode_acceptor_answer(envelope.payload);
             if (answer && std::holds_alternative<node::Outbid>(answer->reply)) world_.mark("ballots outbid");

@@ -50,7 +50,7 @@ Buffer without_producers(ByteView checkpoint) {
     if (!node::decode_checkpoint(checkpoint, catalogue).ok()) return Buffer(checkpoint.begin(), checkpoint.end());
     for (const auto& [name, topic] : catalogue.topics())
         for (const auto& partition : topic->partitions) partition->producers = node::ProducerTable();
-    return node::encode_checkpoint(catalogue, node::has_running_time(checkpoint));
+    return node::encode_checkpoint(catalogue);
 }
 
 bool removes_user(const node::JournalEntry& entry) {
@@ -128,11 +128,11 @@ void MeshNode::start(node::Now now, const std::vector<node::Member>& known, cons
     options.mesh_id = settings.mesh_id;
     options.start_nonce = bug_ == MeshBug::reuse_nonce ? id_ : nonce();
     options.starts = starts_;
-    const bool jumps = feature_level >= node::kFeatureLevel3 && bug_ != MeshBug::count_epochs;
+    const bool jumps = bug_ != MeshBug::count_epochs;
     options.epoch = epoch_ = jumps ? node::jump_epoch(epoch_, random_.next()) : Epoch{epoch_.value + 1};
     options.founds = index_ == 0 && id_ == 1;
     options.peer_address = "sim://" + std::to_string(index_);
-    if (feature_level >= node::kFeatureLevel2) options.stream_address = "sim://stream/" + std::to_string(index_);
+    options.stream_address = "sim://stream/" + std::to_string(index_);
     options.advertised_address = "tcp://" + name_;
     options.random_seed = random_.next();
     options.known_members = known;

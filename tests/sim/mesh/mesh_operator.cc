@@ -9,7 +9,7 @@ namespace sedge::sim {
 void MeshOperator::ask(std::uint64_t now_us) {
     node_ = random_.index(world_.nodes);
     if (winding_down) return wind_down(now_us);
-    if (!view_.is_upgraded() || !view_.is_running(node_)) return again_in(now_us, 200'000);
+    if (!view_.is_running(node_)) return again_in(now_us, 200'000);
     const std::vector<node::Retirement> retiring = view_.retirements().retiring;
     const bool is_dry_run = random_.one_in(10);
     const std::uint64_t rate = random_.one_in(4) ? random_.magnitude(20'000, 1'000'000) : 0;

@@ -14,7 +14,6 @@ class MeshOperator : public MeshClient {
     // What the operator sees of the mesh.
     struct View {
         std::function<node::Retirements()> retirements;  // as they are chosen
-        std::function<bool()> is_upgraded;
         std::function<bool(std::size_t node)> is_running;
         std::function<bool()> may_remove;
         // True if too few nodes remain for some partition, so that a retirement cannot end.

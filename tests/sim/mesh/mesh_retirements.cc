@@ -30,10 +30,6 @@ void MeshScaling::make_operator() {
     world_.known_topics.expect_moves();
     MeshOperator::View view;
     view.retirements = [this] { return world_.retirements; };
-    view.is_upgraded = [this] {
-        return std::ranges::all_of(world_.nodes,
-                                   [](const auto& each) { return each->feature_level >= node::kFeatureLevel2; });
-    };
     view.is_running = [this](std::size_t index) { return world_.nodes[index]->running(); };
     // The promise about one wrong clock needs other nodes; see set_clock_years_apart().
     view.may_remove = [this] {

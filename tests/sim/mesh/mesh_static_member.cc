@@ -21,10 +21,10 @@ class MeshStaticMember final : public FencedMember {
     void ask(std::uint64_t now_us) override {
         if (winding_down) calm_us_ = std::min(calm_us_, now_us);
         if (id_.empty() || (!winding_down && random_.one_in(60))) restart();
-        if (!owned_.empty() && random_.one_in(2)) return commit(now_us, false, has_level_2_);
+        if (!owned_.empty() && random_.one_in(2)) return commit(now_us, false, true);
         const auto wait_ms = static_cast<std::uint32_t>(random_.one_in(2) ? random_.below(400) : 0);
         GroupHeartbeatRequest request{"g", id_, epoch_, {}, session_ms_, wait_ms};
-        if (has_level_2_) request.instance = instance_;
+        request.instance = instance_;
         const std::vector<std::string> topics = subscription();
         request.topics.emplace(topics.begin(), topics.end());
         note_asked(now_us);
@@ -33,26 +33,24 @@ class MeshStaticMember final : public FencedMember {
 
     // "*" also shows that no pattern matches the groups' own topic.
     std::vector<std::string> subscription() const {
-        if (has_level_2_ && session_ms_ % 2 == 0) return {"*"};
+        if (session_ms_ % 2 == 0) return {"*"};
         std::vector<std::string> topics;
         for (const auto& [topic, partition] : group_->places)
-            if (partition == 0) topics.push_back(has_level_2_ ? topic.substr(0, 1) + "*" : topic);
+            if (partition == 0) topics.push_back(topic.substr(0, 1) + "*");
         return topics;
     }
 
-    void restart(bool has_level_2 = true) {
+    void restart() {
         id_ = name_ + "#" + std::to_string(++starts_);
         epoch_ = 0;
         owned_.clear();
         session_ms_ = static_cast<std::uint32_t>(random_.between(1'000, 4'000));
-        has_level_2_ = has_level_2;
     }
 
     void on_response(std::uint64_t now_us, const Response& response) override {
         if (const auto* failure = std::get_if<ErrorResponse>(&response.body)) return on_error(now_us, failure->status);
         const auto* told = std::get_if<GroupHeartbeatResponse>(&response.body);
         if (told == nullptr) return on_committed(now_us);
-        if (has_level_2_) group_->ledger.on_new_form();
         const bool is_news = told->epoch != epoch_;
         CommitLedger::Offsets owned;
         for (const OwnedPartition& each : told->partitions) {
@@ -76,11 +74,8 @@ class MeshStaticMember final : public FencedMember {
             id_.clear();
             return again_in(now_us, random_.between(500'000, 4'000'000));  // its supervisor starts it again
         }
-        const bool is_old_mesh = status.code == ErrorCode::invalid_config || status.code == ErrorCode::busy;
         if (status.code == ErrorCode::unknown_member)
             restart();
-        else if (is_old_mesh && epoch_ == 0 && random_.one_in(4))
-            restart(false);
         else if (status.code != ErrorCode::not_assigned && !is_passing(status.code))
             violated(name_ + " is refused: " + status.message);
         retry(now_us);
@@ -88,7 +83,6 @@ class MeshStaticMember final : public FencedMember {
 
     std::uint64_t starts_ = 0;
     std::uint32_t session_ms_ = 0;
-    bool has_level_2_ = true;  // false: it joins as a member of release 0.1 does
     std::uint64_t calm_us_ = UINT64_MAX;
 };
 

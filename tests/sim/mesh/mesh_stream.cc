@@ -53,7 +53,6 @@ bool MeshStream::passes(const Link& link) const { return !blocked_.contains(link
 
 void MeshStream::on_start(std::size_t place) {
     MeshNode* started = world_.running_node(place);
-    if (started->feature_level < node::kFeatureLevel2) return;
     const auto report = [this, place, nonce = started->nonce()](const std::string& error) {
         MeshNode* node = process(place, nonce);
         if (node == nullptr) return;
@@ -78,7 +77,6 @@ void MeshStream::on_end(std::size_t place) {
 }
 
 void MeshStream::carry_out(std::size_t place, node::StreamEffect effect) {
-    require(world_.running_node(place)->feature_level >= node::kFeatureLevel2, "an old node uses the stream");
     if (const auto* publication = std::get_if<node::Publish>(&effect)) return publish(place, *publication);
     if (const auto* subscription = std::get_if<node::Subscribe>(&effect)) return subscribe(place, *subscription);
     for (auto& [id, connection] : connections_) {

@@ -43,7 +43,7 @@ MeshWorld::MeshWorld(const MeshOptions& options) : world_(options) {
     if (world_.random.one_in(4)) world_.settings.isr_wait_ms = world_.random.between(2'000, 4'000);
     const bool begins_with_old_nodes = world_.random.one_in(6);  // each restart may upgrade one
     for (const auto& each : world_.nodes)
-        if (begins_with_old_nodes) each->feature_level = node::kFirstFeatureLevel;
+        if (begins_with_old_nodes) each->feature_level = node::kOldestFeatureLevel;
     network_.make_stream();
     make_topics();
     make_compaction();
@@ -96,7 +96,7 @@ void MeshWorld::make_topics() {
         if (world_.random.one_in(6)) topic.retention_bytes = "8KB";  // also when nobody knows the time
         if (world_.scenario.has_budgets) topic.retention = "30d", topic.retention_bytes = {};  // only purges and drops remove records
         if (world_.scenario.has_restorers) topic.retention = topic.retention_bytes = "";  // as during a restore
-        if (world_.options.seed % 7 == 3 && world_.nodes.front()->feature_level >= node::kFeatureLevel4)
+        if (world_.options.seed % 7 == 3)
             topic.linger = world_.random.one_in(2) ? "10ms" : "200ms";
         world_.topics.push_back(topic);
     }
@@ -128,8 +128,7 @@ void MeshWorld::make_clients() {
     if (!world_.scenario.has_group) return;
     if (world_.scenario.has_static_members || world_.scenario.has_classic_members)
         return add_fenced_members(world_.clients, world_.random, world_.client_world, world_.topics, world_.scenario.has_classic_members,
-                                  world_.options.bug == MeshBug::unfenced_instance || world_.options.bug == MeshBug::unfenced_generation,
-                                  [this] { checks_.check_feature_level("a static or classic member joins"); });
+                                  world_.options.bug == MeshBug::unfenced_instance || world_.options.bug == MeshBug::unfenced_generation);
     for (std::uint64_t i = world_.random.between(1, 4); i > 0; --i)
         world_.clients.push_back(std::make_unique<MeshGroupMember>("m" + std::to_string(i), world_.random.fork(), world_.client_world, group_, world_.topics));
 }

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "node/core/base/feature_level.h"
 #include "node/gateway/mqtt/codec/packet_encoder.h"
 #include "tests/sim/violation.h"
 
@@ -155,8 +154,6 @@ mq::MqttTime EngineHost::now() {
             clock.now_ms() + ages.running_offset_ms, ages.running_clock};
 }
 
-bool EngineHost::are_writes_fenced() { return around_.site.feature_level(node_) >= node::kFeatureLevel4; }
-
 void EngineHost::authenticate(mq::ConnectionNumber connection, std::optional<std::string_view> user,
                               std::optional<std::string_view> /*password*/) {
     mq::MqttLogin login{mq::Reason::success, std::string(user.value_or(""))};
@@ -257,7 +254,6 @@ std::optional<ResponseBody> EngineHost::own_response(const RequestBody& request,
 
 void EngineHost::use_core_time(gateway::EncodedRequest& request) const {
     if (around_.speed == 1) return;
-    request.stamp.expires_ms /= around_.speed;
     Request decoded = std::get<Request>(decode_request(request.header));
     auto* fetch = std::get_if<FetchRequest>(&decoded.body);
     if (fetch == nullptr) return;

@@ -120,7 +120,6 @@ class EngineHost final : public std::enable_shared_from_this<EngineHost>, privat
     };
 
     mq::MqttTime now() override;
-    bool are_writes_fenced() override;
     void authenticate(mq::ConnectionNumber connection, std::optional<std::string_view> user,
                       std::optional<std::string_view> password) override;
     void send(mq::ConnectionNumber connection, Buffer packets) override;

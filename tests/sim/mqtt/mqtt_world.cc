@@ -2,8 +2,7 @@
 
 namespace sedge::sim {
 
-MqttWorld::MqttWorld(std::uint64_t seed, std::size_t nodes, mq::MqttOptions options, MqttBug bug, bool is_verbose,
-                     std::uint32_t feature_level)
+MqttWorld::MqttWorld(std::uint64_t seed, std::size_t nodes, mq::MqttOptions options, MqttBug bug, bool is_verbose)
     : SiteWorld(seed, nodes,
                 {[this](std::size_t node) {
                      hosts_[node] = std::make_shared<EngineHost>(around, node);
@@ -17,7 +16,6 @@ MqttWorld::MqttWorld(std::uint64_t seed, std::size_t nodes, mq::MqttOptions opti
       around{time, site, std::move(options), bug},
       hosts_(nodes) {
     site.open_mqtt_ports();
-    for (std::size_t node = 0; node < nodes; ++node) site.node(node).feature_level = feature_level;
     form_mesh();
 }
 

@@ -17,7 +17,7 @@ class MqttWorld : public SiteWorld {
   public:
     // Returns when the nodes have formed their mesh.
     MqttWorld(std::uint64_t seed, std::size_t nodes, mq::MqttOptions options = {}, MqttBug bug = MqttBug::none,
-              bool is_verbose = false, std::uint32_t feature_level = node::kNewestFeatureLevel);
+              bool is_verbose = false);
 
     MqttSurroundings around;
 

@@ -169,7 +169,7 @@ TEST_CASE("repacking keeps each record's origin, and each origin's last cursor",
     CHECK(origins_in(batches) == origins_in(packed));
 }
 
-TEST_CASE("a manifest has format 2 only if it needs it", "[backup_files]") {
+TEST_CASE("a manifest with holes, Kafka names or metadata decodes as it was", "[backup_files]") {
     WrittenBackup backup(1);
     const auto first_line = [&] {
         const Manifest manifest{"mesh", {{.name = "t", .partitions = {backup.partition}}}};
@@ -177,7 +177,7 @@ TEST_CASE("a manifest has format 2 only if it needs it", "[backup_files]") {
         CHECK(decode_manifest(encoded).value() == manifest);
         return std::string(as_text(encoded).substr(0, 14));
     };
-    CHECK(first_line() == "sedge-backup 1");
+    CHECK(first_line() == "sedge-backup 4");
     const std::uint64_t records = backup.partition.records();
     SECTION("holes") {
         RecordWriter writer(backup.directory, {}, backup.partition);
@@ -186,7 +186,7 @@ TEST_CASE("a manifest has format 2 only if it needs it", "[backup_files]") {
     }
     SECTION("a Kafka group's name") { backup.partition.groups["any name/1"] = backup.partition.end; }
     SECTION("metadata") { backup.partition.group_metadata["g"] = "state"; }
-    CHECK(first_line() == "sedge-backup 2");
+    CHECK(first_line() == "sedge-backup 4");
     CHECK(backup.partition.records() == records);
     CHECK(backup.verifies());
 }

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "client/admin.h"
-#include "client/consume/fetch_version.h"
 #include "client/consumer.h"
 #include "client/net/connection.h"
 #include "schema/batch/batch_assembly.h"
@@ -112,28 +111,6 @@ TEST_CASE_METHOD(HoleyTopic, "a committed reader waits for an open transaction, 
     broker.set_stable_end("t", std::nullopt);
     poll_to(consumer, 2);
     CHECK(consumer.trouble().status.ok());
-}
-
-TEST_CASE_METHOD(HoleyTopic, "a node of release 0.1 is read in version 1, with its damage", "[consumer_holes]") {
-    broker.is_release_0_1 = true;
-    for (const char* value : {"a", "b", "c", "d"}) broker.append("t", {value});
-    broker.damage("t", Offset{2}, Offset{3});
-    Consumer consumer(to(broker));
-    REQUIRE(consumer.assign_topic("t", StartAt::before_end(3)).ok());
-    poll_to(consumer, 4);
-    CHECK(read == OffsetsAndValues{{1, "b"}, {3, "d"}});
-    REQUIRE(problems.size() == 1);
-    CHECK(problems.front().status.code == ErrorCode::damaged);
-}
-
-TEST_CASE("after an upgrade, a hole that version 1 calls damaged is fetched in version 2", "[consumer_holes]") {
-    FetchVersion version;
-    CHECK(version.must_repeat(100, true, Offset{0}, ErrorCode::unsupported_version));
-    CHECK_FALSE(version.is_version_2(101));
-    CHECK(version.is_version_2(100 + FetchVersion::kFallbackMs));
-    CHECK_FALSE(version.must_repeat(102, false, Offset{0}, ErrorCode::ok));
-    CHECK(version.must_repeat(103, false, Offset{5}, ErrorCode::damaged));
-    CHECK(version.is_version_2(103));
 }
 
 }  // namespace

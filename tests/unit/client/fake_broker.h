@@ -94,7 +94,6 @@ class FakeBroker {
     std::atomic<bool> hold{false};             // reads nothing: a node that hangs
     std::atomic<int> produce_takes_ms{0};      // a slow link: the next request arrives so much later
     std::atomic<bool> is_cut_off{false};       // from the other nodes: it calls them dead, and takes no records
-    std::atomic<bool> is_release_0_1{false};   // refuses reads of version 2
     std::atomic<int> refuse_ends{0};           // of transactions: noted, and refused with `refusal`
 
     void forget_producers() {
@@ -361,7 +360,6 @@ class FakeBroker {
         const auto* partition = find(asked.topic, asked.partition);
         if (partition == nullptr) return refuse(peer, id, ErrorCode::unknown_topic);
         if (static_cast<int>(asked.partition.value) == refused_partition) return refuse(peer, id, ErrorCode::not_leader);
-        if (is_release_0_1 && asked.isolation) return refuse(peer, id, ErrorCode::unsupported_version);
         answer(peer, id, ListOffsetsResponse{asked.at == ListOffsetsRequest::At::start ? partition->start : partition->end_for(asked.isolation)});
     }
     void handle(const std::string& peer, std::uint64_t id, const InitTransactionsRequest&, const Buffer&) {
@@ -447,7 +445,6 @@ class FakeBroker {
 
     void handle(const std::string& peer, std::uint64_t id, const FetchRequest& asked, const Buffer&) {
         if (refused_partition == static_cast<int>(asked.partition.value)) return refuse(peer, id, ErrorCode::not_leader);
-        if (is_release_0_1 && asked.isolation) return refuse(peer, id, ErrorCode::unsupported_version);
         ++fetches_;
         const auto until = std::chrono::steady_clock::now() + std::chrono::milliseconds(asked.max_wait_ms);
         WaitingFetch waiting{peer, id, std::string(asked.topic), asked, until};

@@ -84,12 +84,12 @@ Lines read_in_pieces(const std::string& input, std::size_t piece_bytes, const st
     return lines;
 }
 
-TEST_CASE("delimiters and UTF-16 characters may be split between reads", "[line_reader]") {
+TEST_CASE("delimiters and the mark of UTF-16 may be split between reads", "[line_reader]") {
     using namespace std::string_literals;
     const std::size_t piece_bytes = GENERATE(1u, 2u, 3u, 5u, 100u);
     CHECK(read_in_pieces("a\nb\r\n0123456789\r\n0123456789ab\r\n\r\nc\r", piece_bytes, "\r\n") == Lines{"a\nb", "0123456789", "<long>", "", "c\r"});
-    CHECK(read_in_pieces("\xff\xfek\0\n\0\x3d\xd8\x25\xdd\n\0"s, piece_bytes, "\n") == Lines{"k", "\xf0\x9f\x94\xa5"});
-    CHECK(read_in_pieces("\xff\xfe\nbinary\n", piece_bytes, "\n") == Lines{"\xff\xfe", "binary"});
+    CHECK(read_in_pieces("\xff\xfek\0\n\0\x3d\xd8\x25\xdd\n\0"s, piece_bytes, "\n") == Lines{});
+    CHECK(read_in_pieces("binary\n\xff\xfe\n", piece_bytes, "\n") == Lines{"binary", "\xff\xfe"});
     CHECK(read_in_pieces("\xff\xfek\0\n\0"s, piece_bytes, "") == Lines{"\xff\xfek\0\n\0"s});
 }
 

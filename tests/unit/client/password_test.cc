@@ -5,7 +5,7 @@
 #include <array>
 #include <catch2/catch.hpp>
 
-#include "schema/util/base64.h"
+#include "schema/text/base64.h"
 
 namespace sedge::cli {
 namespace {
@@ -45,13 +45,13 @@ TEST_CASE("A password gets a verifier for each mechanism, each with its own salt
 
 TEST_CASE("A password reads the same however its line was saved", "[password]") {
     using namespace std::string_view_literals;
-    for (const std::string_view input :
-         {" p w"sv, " p w\n"sv, " p w\r\n\r\n"sv, "\xef\xbb\xbf p w\r\n"sv, "\xff\xfe \0p\0 \0w\0\r\0\n\0"sv}) {
+    for (const std::string_view input : {" p w"sv, " p w\n"sv, " p w\r\n\r\n"sv, "\xef\xbb\xbf p w\r\n"sv}) {
         const auto password = password_from(input);
         REQUIRE(password.ok());
         CHECK(*password == " p w");
     }
     CHECK(password_from(std::string(kMaxPasswordBytes, 'x') + "\r\n").ok());
+    CHECK(password_from("\xff\xfep\0\n\0"sv).status().message.contains("iconv -f UTF-16"));
 }
 
 TEST_CASE("An unusable password is refused without being repeated", "[password]") {

@@ -31,8 +31,7 @@ struct OneTopicNode {
     std::vector<std::string> asked;
 };
 
-KafkaCall::Write naming_id(
-    std::uint8_t number, const KafkaCall::Write& rest = [](KafkaWriter&) {}) {
+KafkaCall::Write naming_id(std::uint8_t number, const KafkaCall::Write& rest = [](KafkaWriter&) {}) {
     return [=](KafkaWriter& out) {
         out.array("topics", std::array{number}, [&rest](KafkaWriter& topic, std::uint8_t each) {
             write_topic_id(topic, numbered_id(each));

@@ -105,11 +105,10 @@ TEST_CASE("The gateway leaves for a consumer whose join lacks a topic's permissi
     CHECK(has_left);
 }
 
-TEST_CASE("group.version is advertised only at feature level 4") {
+TEST_CASE("group.version is advertised") {
     KafkaRig rig;
-    rig.has_level_4 = GENERATE(false, true);
     exchange(rig, ApiKey::api_versions, 3, [](KafkaWriter&) {});
-    CHECK((as_text(rig.received).find("group.version") != std::string_view::npos) == rig.has_level_4);
+    CHECK(as_text(rig.received).contains("group.version"));
 }
 
 TEST_CASE("ConsumerGroupDescribe shows a handover, and leaves classic groups to DescribeGroups") {

@@ -70,11 +70,10 @@ TEST_CASE("a superseded commit closes its connection", "[kafka_coordinator]") {
     CHECK(rig.session.has_ended());
 }
 
-TEST_CASE("transaction.version is announced only by an upgraded mesh", "[kafka_coordinator]") {
+TEST_CASE("transaction.version is announced", "[kafka_coordinator]") {
     KafkaRig rig;
-    rig.is_upgraded = GENERATE(false, true);
     exchange(rig, ApiKey::api_versions, 3, [](KafkaWriter&) {});
-    CHECK((as_text(rig.received).find("transaction.version") != std::string_view::npos) == rig.is_upgraded);
+    CHECK(as_text(rig.received).contains("transaction.version"));
 }
 
 TEST_CASE("Produce 12 adds a partition once in each epoch, and no batch overtakes the add", "[kafka_coordinator]") {

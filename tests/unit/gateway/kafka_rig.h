@@ -162,8 +162,6 @@ struct KafkaRig final : KafkaEnvironment {
         on_token = std::move(done);
     }
     std::uint64_t random_number() override { return 4; }
-    bool has_consumer_protocol() override { return has_level_4; }
-    bool is_mesh_upgraded() override { return is_upgraded; }
     void on_request() override {}
     void on_refusal(KafkaRefusal reason, std::string_view) override { refusals.push_back(reason); }
     void on_skipped_loss(std::string_view, std::uint32_t, std::uint64_t, std::uint64_t) override { ++skipped_losses; }
@@ -188,8 +186,6 @@ struct KafkaRig final : KafkaEnvironment {
     std::uint64_t output_quota = 0;
     bool is_reading = true;
     bool is_memory_free = true;
-    bool is_upgraded = true;
-    bool has_level_4 = false;
 };
 
 inline KafkaRig::Node failing_with(ErrorCode code) {

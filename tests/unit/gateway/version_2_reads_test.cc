@@ -1,4 +1,4 @@
-// The gateways on logs with transactions and compaction, and with leaders of release 0.1.
+// The gateways on logs with transactions and compaction.
 #include "schema/batch/batch_assembly.h"
 #include "tests/unit/gateway/bridged_mesh.h"
 
@@ -56,28 +56,6 @@ TEST_CASE("a message without a key does not stall the input of a compacted topic
     REQUIRE(world.until([&] { return pull.bridge->status().malformed.count == 2; }, 5'000));
     CHECK(world.stored() == std::vector<std::vector<Frames>>{{{"a", "1"}, {"b", "2"}}});
     CHECK(pull.bridge->status().pending_records == 0);
-}
-
-TEST_CASE("a fetch that a leader of release 0.1 rejects is repeated once in version 1", "[version_2_reads]") {
-    RequestChannel channel;
-    RequestChannel::Call call(channel);
-    std::size_t replies = 0;
-    call.start(FetchRequest{"t", {}, Offset{9}, 100, 0, false, false, Isolation::committed, true},
-               [&](const Reply&) { ++replies; });
-    for (const bool is_version_2 : {true, false}) {
-        CHECK(replies == 0);
-        REQUIRE(channel.has_request());
-        const EncodedRequest sent = channel.take_request();
-        const auto request = std::get<Request>(decode_request(sent.header));
-        CHECK(std::get<FetchRequest>(request.body).isolation.has_value() == is_version_2);
-        CHECK(std::get<FetchRequest>(request.body).offset == Offset{9});
-        Buffer header;
-        encode_response(request.correlation_id, ErrorResponse{{ErrorCode::unsupported_version, "no"}, {}, 1, 1},
-                        header);
-        channel.on_response(0, header, {});
-    }
-    CHECK(replies == 1);
-    CHECK(!call.is_pending());
 }
 
 }  // namespace

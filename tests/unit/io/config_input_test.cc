@@ -23,15 +23,6 @@ std::string file_reading(const std::string& bytes) {
     return out;
 }
 
-std::string in_wide_encoding(std::u32string_view text, std::size_t width, bool is_big_endian) {
-    std::string bytes;
-    for (const char32_t c : text) {
-        for (std::size_t i = 0; i < width; ++i)
-            bytes += static_cast<char>(c >> 8 * (is_big_endian ? width - 1 - i : i));
-    }
-    return bytes;
-}
-
 Invocation typed(const std::vector<std::string>& arguments, std::map<std::string, std::string> variables = {}) {
     variables.emplace("SEDGE_CONFIG", "/dev/null");
     variables.emplace("SEDGE_OPEN", "true");
@@ -51,22 +42,10 @@ TEST_CASE("a configuration file reads the same however it was saved", "[config_i
     const std::string clean = "data=/b\u00f8;name=a;";
     for (const char* text : {
              "\ufeffname = \"a\"\r\ndata = \"/b\u00f8\"\r\n",
-             "# old Mac\rname = \"a\"\rdata = \"/b\u00f8\"",
-             "name = \"a\"\r\r\n\ufeffdata = '/b\u00f8'\n\x1a",
-             "name\u00a0=\u00a0\"a\"\u200b\n\u3000data = \"/b\u00f8\"\n",
-             "name = \u201ca\u201d # it\u2019s\ndata = \u2018/b\u00f8\u2019\n",
-             "name = \"a\u201d\ndata = \u201e/b\u00f8\u201c\n",
-             "# Troms\xf8 in Latin-1\nname = \"a\"\ndata = \"\"\"\n/b\u00f8\"\"\"\n",
+             "name = 'a' # it\u2019s \"\ndata = \"\"\"\n/b\u00f8\"\"\"\n",
          }) {
         INFO(text);
         CHECK(file_reading(text) == clean);
-    }
-    const std::u32string_view marked = U"\ufeffname = \"a\"\r\ndata = \"/b\u00f8\"\r\n";
-    for (const std::u32string_view text : {marked, marked.substr(1)}) {
-        for (const std::size_t width : {2u, 4u}) {
-            CHECK(file_reading(in_wide_encoding(text, width, false)) == clean);
-            CHECK(file_reading(in_wide_encoding(text, width, true)) == clean);
-        }
     }
 }
 
@@ -76,10 +55,10 @@ TEST_CASE("the content of a string in the configuration file is never changed", 
 }
 
 TEST_CASE("a configuration file that cannot be decoded is refused with its cause", "[config_input]") {
-    CHECK_THAT(file_reading("\r\ndata = \"/b\xf8\""), Catch::Contains("f.toml:2: this line is not UTF-8"));
+    CHECK_THAT(file_reading("\r\ndata = \"/b\xf8\""), Catch::Contains("f.toml: line 2 is not UTF-8"));
     CHECK_THAT(file_reading("\xff\xfe"
                             "abc"),
-               Catch::Contains("UTF-16LE"));
+               Catch::Contains("iconv -f UTF-16"));
     CHECK_THAT(file_reading("\nname = \u201ca\n"), Catch::Contains("f.toml:2: not valid TOML"));
     CHECK_THAT(typed({"--config", "/dev/zero"}).output, Catch::Contains("at most 1MB"));
 }

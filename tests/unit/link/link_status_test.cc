@@ -285,10 +285,10 @@ TEST_CASE("A link to its own mesh stalls", "[link_status]") {
     CHECK(await_stall(rig).reason == "own_mesh");
 }
 
-TEST_CASE("A far side of release 0.1 stalls the link until it is upgraded", "[link_status]") {
+TEST_CASE("A far side of release 0.3 stalls the link until it is upgraded", "[link_status]") {
     LinkRig rig(Way::push);
     replace_responses(rig, HelloRequest{}, [](ResponseBody& body) {
-        std::get<HelloResponse>(body).max_version = 1;
+        std::get<HelloResponse>(body).software = "sedge 0.3.0";
         return true;
     });
     rig.create(rig.link_of({"t"}));

@@ -97,6 +97,7 @@ TEST_CASE_METHOD(EarlyWorld, "a copy of an early message with its headers is a m
     REQUIRE(subscriber.take(1) == Texts{"1"});
     const LoggedRecord stored = world.read_all("mqtt").back();
     std::vector<RecordHeader> headers;
+    headers.reserve(stored.headers.size());
     for (const auto& [name, value] : stored.headers) headers.push_back({name, as_bytes(value)});
     BatchBuilder builder;
     builder.add(stored.timestamp_ms, as_bytes(stored.key), as_bytes("copy"), headers);

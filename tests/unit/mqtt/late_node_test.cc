@@ -96,7 +96,7 @@ TEST_CASE("the rules of a member count while its ports are unknown", "[late_node
     const Buffer seam = mqtt::encode_seam({1, {}, {{"t/#", "moved"}}, {}});
     routes.on_record({"w/n2", {}}, seam);
     const bool is_member = GENERATE(false, true);
-    routes.set_writers({"n1"}, is_member ? mq::Routes::Names{"n2"} : mq::Routes::Names{}, "n1", true);
+    routes.set_writers({"n1"}, is_member ? mq::Routes::Names{"n2"} : mq::Routes::Names{}, "n1");
     CHECK(routes.has_led_to("moved", "t/a", [](const auto&) { return false; }) == is_member);
 }
 
@@ -214,7 +214,7 @@ TEST_CASE("a retained message does not follow its successor, when a seam makes t
 }
 
 TEST_CASE("a resumed session gets no retained message from behind a seam that its node has not read", "[late_node]") {
-    MqttWorld world(4, 3);
+    MqttWorld world(5, 3);
     ScriptedClient publisher(world, lasting_connect("p"));
     publisher.publish("t/a", "1", kQos1, true);
     publisher.publish("t/0", "0", kQos1, true);
@@ -392,24 +392,6 @@ TEST_CASE("a session that moves gets no relayed copy of what it has got from the
     ScriptedClient moved(world, lasting_connect("s"), 2);
     publisher.publish("t/a", "next");
     CHECK(moved.take(1) == Texts{"next"});
-}
-
-// Gossip may be wrong about it, and its client's last batch on its way.
-TEST_CASE("a takeover waits for batches to expire only while a node enforces no fences", "[late_node]") {
-    const bool has_older_node = GENERATE(false, true);
-    MqttWorld world(4, 3, {}, MqttBug::none, false, has_older_node ? 3 : node::kNewestFeatureLevel);
-    ScriptedClient(world, lasting_connect("other")).publish("t/a", "x");
-    world.end(2, false);
-    world.pass(10'000);
-    mqtt::StoredSession state;
-    state.terms.is_connected = true;
-    state.terms.expiry_s = 3600;
-    append_session(world, "c/earlier", "n3", &state);
-    world.pass(10'000);
-    append_session(world, "c/p", "n3", &state);
-    const std::uint64_t begun_ms = world.time.clock.now_ms();
-    CHECK(ScriptedClient(world, lasting_connect("p")).session_present);
-    CHECK((world.time.clock.now_ms() - begun_ms >= mq::kUnfencedMs) == has_older_node);
 }
 
 TEST_CASE("a node that cannot list its topics yet delivers by the rules of the others", "[late_node]") {

@@ -7,7 +7,6 @@ namespace {
 
 struct LingerWorld : MqttWorld {
     LingerWorld(std::uint64_t seed, std::uint32_t nodes) : MqttWorld(seed, nodes) {
-        REQUIRE(until([this] { return site.feature_level(0) >= node::kFeatureLevel4; }));
         REQUIRE(ask(CreateTopicRequest{"mqtt", 1, nodes, {{"linger", "2s"}}}).error() == nullptr);
         REQUIRE(ask(AddMqttRuleRequest{"alarm/#", "alarms"}).error() == nullptr);
         pass(5'000);

@@ -227,19 +227,15 @@ TEST_CASE("a scan goes on at a new cut when too many retained messages have chan
     CHECK(Texts(got.end() - 2, got.end()) == Texts{"alone", "t/d"});
 }
 
-TEST_CASE("only the records from feature level 4 on set retained messages", "[retained]") {
-    MqttWorld world(1, 1, {}, MqttBug::none, false, node::kFeatureLevel3);
+TEST_CASE("a program's record sets a retained message, also ahead of its topic's rule", "[retained]") {
+    MqttWorld world(1, 1);
+    world.ask(CreateTopicRequest{"other", 1, 1, {}});
     ScriptedClient(world, clean_connect("d")).publish("t/a", "device's", kQos1, true);
-    retain_natively(world, "mqtt", "t/a", "too early");
-    world.ask(CreateTopicRequest{"old", 1, 1, {}});
-    CHECK(retained_at(world, 0) == Texts{"device's"});
-    world.site.node(0).feature_level = node::kFeatureLevel4;
-    cut_all_power(world);
     retain_natively(world, "mqtt", "t/b", "program's");
     cut_all_power(world);
     CHECK(retained_at(world, 0) == Texts{"device's", "program's"});
-    retain_natively(world, "old", "u/a", "ahead of its rule");
-    world.ask(AddMqttRuleRequest{"u/#", "old"});
+    retain_natively(world, "other", "u/a", "ahead of its rule");
+    world.ask(AddMqttRuleRequest{"u/#", "other"});
     world.pass(3'000);
     CHECK(retained_at(world, 0) == Texts{"device's", "program's", "ahead of its rule"});
 }

@@ -27,12 +27,6 @@ std::string with_all_replaced(std::string text, std::string_view from, std::stri
     return text;
 }
 
-std::string widened_ascii(std::string_view text, std::size_t width, std::size_t position) {
-    std::string bytes(text.size() * width, '\0');
-    for (std::size_t i = 0; i < text.size(); ++i) bytes[i * width + position] = text[i];
-    return bytes;
-}
-
 TEST_CASE("Z85 agrees with pyzmq and has one spelling for each key", "[certificate]") {
     const Certificate keys = counting_certificate();
     CHECK(to_z85(keys.public_key) == kPublicZ85);
@@ -64,11 +58,6 @@ TEST_CASE("A key file reads the same however it was saved", "[certificate]") {
         with_all_replaced(clean, "\"", ""),
         with_all_replaced(clean, "\"", "\xe2\x80\x9d"),
         with_all_replaced(clean, "name = \"alice\"", "curve = 1\n    public-key = unrelated"),
-        "\xff\xfe" + widened_ascii(clean, 2, 0),
-        "\xfe\xff" + widened_ascii(clean, 2, 1),
-        widened_ascii(clean, 2, 0),
-        widened_ascii(clean, 4, 0),
-        widened_ascii(clean, 4, 3),
     };
     for (const std::string& variant : variants) {
         CAPTURE(variant);
@@ -76,6 +65,7 @@ TEST_CASE("A key file reads the same however it was saved", "[certificate]") {
         REQUIRE(parsed.ok());
         CHECK(*parsed == counting_certificate());
     }
+    CHECK(parse_certificate("\xff\xfe" + clean, "k").status().message.starts_with("k, line 1 is not UTF-8"));
 }
 
 TEST_CASE("The error for a malformed key file names file, line and cause, and no part of the key", "[certificate]") {

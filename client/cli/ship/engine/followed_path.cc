@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <cassert>
 
-#include "schema/text/text_encoding.h"
 #include "schema/util/to_size.h"
+#include "schema/util/utf8.h"
 
 namespace sedge::cli::ship {
 namespace {
@@ -149,8 +149,8 @@ Result<FollowedPath::Next> FollowedPath::read_from(Generation& generation, std::
     LogFile* file = watch_.file_of(generation.number);
     if (file == nullptr) return Next{.is_delayed = true};  // the next look may find a copy
     const bool is_current = generation.number == track_.current;
-    if (const char* encoding = detect_wide_encoding(file->read(0, generation.head.size() + 3)).name) {
-        const std::string cause = file->path() + " is " + encoding + " text, which only `sedge produce` converts";
+    if (has_utf16_mark(file->read(0, 2))) {
+        const std::string cause = file->path() + " " + not_utf8(true);
         if (is_current) return Status{ErrorCode::invalid_config, cause};
         reporter_.note({Note::Kind::bad_file, file->path(), 0, cause});
         generation.base = generation.seen;

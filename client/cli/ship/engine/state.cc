@@ -6,6 +6,7 @@
 
 #include "schema/batch/crc32c.h"
 #include "schema/msgpack.h"
+#include "schema/util/format.h"
 #include "schema/util/little_endian.h"
 
 namespace sedge::cli::ship {
@@ -154,8 +155,7 @@ Result<State> decode_state(ByteView bytes) {
         return Status{ErrorCode::damaged, "is not a state file of `sedge ship`"};
     const auto version = load_le<std::uint32_t>(bytes, kVersionAt);
     if (version == 0 || version > kStateVersion)
-        return Status{ErrorCode::unsupported_version,
-                      "has version " + std::to_string(version) + ", which needs a newer sedge"};
+        return Status{ErrorCode::unsupported_version, formatted("has version {}, which needs a newer sedge", version)};
     const auto size = load_le<std::uint32_t>(bytes, kSizeAt);
     if (size > bytes.size() - kBodyAt ||
         crc32c(bytes.subspan(kBodyAt, size)) != load_le<std::uint32_t>(bytes, kChecksumAt))

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "client/cli/ship/files/names.h"
+#include "schema/util/format.h"
 
 namespace sedge::cli::ship {
 namespace {
@@ -28,8 +29,9 @@ class Lister {
             if (!target.empty()) add_folder(folder_of(target), name_of(target));
         }
         if (listing_.files.size() > kMaxListedFiles) {
-            return Status{ErrorCode::storage_failed, path + " has more than " + std::to_string(kMaxListedFiles) +
-                                                         " files; move the oldest to another directory"};
+            return Status{
+                ErrorCode::storage_failed,
+                formatted("{} has more than {} files; move the oldest to another directory", path, kMaxListedFiles)};
         }
         if (!failure_.ok()) return failure_;
         return std::move(listing_);

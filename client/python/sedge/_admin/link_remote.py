@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from urllib.parse import unquote
 
 from .._arguments import check_text, wrong_type
-from .._net.keys import KeyPath, is_key
+from .._net.keys import KeyPath, is_key, utf8_text
 from ..errors import KeyFileError
 
 _DEFAULT_PORTS = {"kafka://": 9092, "kafkas://": 9093, "mqtt://": 1883, "mqtts://": 8883}
@@ -62,10 +62,7 @@ def read_text(argument: str, path: KeyPath) -> str:
         raise KeyFileError(f"{argument}= needs the path of a file: {error.strerror}") from None
     if len(content) > _MAX_FILE_BYTES:
         raise KeyFileError(f"{argument}=: the file is too large")
-    try:
-        text = content.decode("utf-16" if content.startswith((b"\xff\xfe", b"\xfe\xff")) else "utf-8-sig")
-    except UnicodeDecodeError:
-        raise KeyFileError(f"{argument}=: the file is not text") from None
+    text = utf8_text(f"{argument}=", content)
     if not text.strip("\r\n"):
         raise KeyFileError(f"{argument}=: the file is empty")
     return text

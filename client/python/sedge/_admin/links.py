@@ -134,7 +134,6 @@ class LinkOperations(AdminBase):
         if far := load_keys(remote_mesh_key, remote_identity):
             definition.update(remote_mesh_key=far.mesh_key.decode(), public_key=far.public_key.decode())
             fields["secret_key"] = far.secret_key.decode()
-        # A node of release 0.2 would skip what it does not know, credentials too.
         is_extended = keys is not None or options or credentials or scheme_of(remotes[0])
         response = await self._call("create_extended_link" if is_extended else "create_link", fields)
         if warning := response.optional("warning", str):
@@ -245,7 +244,6 @@ def _decode_topic(fields: Fields) -> LinkTopic:
         gap_records=_decode_gaps(fields),
         stall=_decode_stall(fields),
         sent={each.get("partition", int): each.get("sent", int) for each in fields.children("partitions")},
-        may_diverge=fields.get("may_diverge", bool, False),
     )
 
 

@@ -284,7 +284,7 @@ class ConsumerBase(Client):
         if added and self._on_assign is not None:
             try:
                 await self._waiter.call_back(self._on_assign, sorted(added))
-            except (asyncio.CancelledError, KeyboardInterrupt):
+            except asyncio.CancelledError, KeyboardInterrupt:
                 self._announced = previous  # the next read calls it again
                 raise
 

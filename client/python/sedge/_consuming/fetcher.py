@@ -131,7 +131,7 @@ class Fetcher:
             return offset
         try:
             topic_id = (await self._request(partition, offset, 1, 0, self._options.isolation, {})).topic_id
-        except (DamagedError, OffsetOutOfRangeError):
+        except DamagedError, OffsetOutOfRangeError:
             return offset  # the reader reports it
         if topic_id == self.topic_ids_at_join.get(partition.topic):
             return offset

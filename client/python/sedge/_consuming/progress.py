@@ -63,7 +63,7 @@ class Cursor:
         self._epoch, self._start, self._before = epoch, start, finished_before
 
     @staticmethod
-    def at(position: Position) -> "Cursor":
+    def at(position: Position) -> Cursor:
         return Cursor([], 0, position, position)
 
     def handed_position(self) -> Position:

@@ -2,7 +2,7 @@
 
 import dataclasses
 from collections.abc import Callable
-from typing import Any, TypeVar
+from typing import Any
 
 from .._arguments import check_callables, check_int, check_topic, wrong_type
 from .._consuming.handout import Deserializer, deserialization_error
@@ -18,8 +18,6 @@ from .listing import Snapshot, read_snapshot
 from .lookup import look_up
 from .watch import WatchBase
 from .writer import Condition, KeyWriter
-
-WatchT = TypeVar("WatchT", bound=WatchBase)
 
 
 class KeyValuesBase(Client):
@@ -73,7 +71,7 @@ class KeyValuesBase(Client):
     async def _list(self, topic: str, keys: KeyFilters | None) -> KeyListing:
         return (await self._read_snapshot(topic, keys, for_watch=False)).listing
 
-    async def _watch(self, kind: type[WatchT], topic: str, keys: KeyFilters | None) -> WatchT:
+    async def _watch[WatchT: WatchBase](self, kind: type[WatchT], topic: str, keys: KeyFilters | None) -> WatchT:
         filters = None if keys is None else check_key_filters(keys)  # an iterator can be read only once
         snapshot = await self._read_snapshot(topic, filters, for_watch=True)
         target = Target(self._endpoints, self._keys)

@@ -7,22 +7,19 @@ from time import monotonic
 from typing import NamedTuple, Protocol
 
 from .._wire.messages import Outcome, decode_response, encode_request, restate
-from .._wire.versions import can_fall_back, lowest_version
+from .._wire.versions import lowest_version
 from ..errors import (
-    DamagedError,
     NotLeaderError,
     ProtocolError,
     SedgeError,
     TimedOutError,
     UnconfirmedError,
     UnreachableError,
-    UnsupportedVersionError,
 )
 from .link import Link
 
 _QUIET_AFTER_S = 0.5
 _CHECK_EVERY_S = 0.1
-_VERSION_1_S = 10.0  # after a node of 0.1 has rejected version 2; the node behind this one may change
 # The user's other connections share its quota. A timeout allows for so many busy ones, because a retry would only use
 # the quota a second time.
 _SHARING_CONNECTIONS = 32
@@ -33,27 +30,18 @@ Connect = Callable[[Callable[[list[bytes]], None], Callable[[SedgeError], None]]
 
 
 class ChannelListener(Protocol):
-    def on_lost(self, channel: "Channel", cause: SedgeError) -> None: ...
+    def on_lost(self, channel: Channel, cause: SedgeError) -> None: ...
 
     def on_doubt(self) -> None:
         """A leader may have changed, or a node may be down."""
 
 
-class _Read(NamedTuple):
-    """A request that can be repeated in the other protocol version."""
-
-    api: str
-    fields: Mapping[str, object]
-    version: int
-
-
 class _Pending(NamedTuple):
-    outcome: "asyncio.Future[Outcome]"
+    outcome: asyncio.Future[Outcome]
     sent_at: float
     due_at: float
     timeout: float
     quota_delay: float
-    read: _Read | None
 
 
 def _quota_delay(size: int, bytes_per_second: int) -> float:
@@ -77,7 +65,6 @@ class Channel:
         self._bytes_in = self._bytes_out = 0
         self._unanswered_bytes = 0  # of bodies since the last request that gets a response
         self._heard_at = 0.0
-        self._version_1_until = 0.0
         self._newest_answered_at = 0.0  # when the newest request that has its response was sent
         self._timer: asyncio.TimerHandle | None = None
         self._link = connect(self._on_message, self.close)
@@ -97,32 +84,30 @@ class Channel:
 
     def request(
         self, api: str, fields: Mapping[str, object], timeout: float, body: bytes = b"", hold: float = 0.0
-    ) -> "asyncio.Future[Outcome]":
+    ) -> asyncio.Future[Outcome]:
         """Sends at once. An error is the future's result. `hold` is how long the node may delay its response."""
         outcome: asyncio.Future[Outcome] = self._loop.create_future()
         if self.is_closed:
             outcome.set_result(UnreachableError(f"{self}: the connection was lost"))
             return outcome
-        read = _Read(api, fields, 1 if monotonic() < self._version_1_until else 2) if can_fall_back(fields) else None
-        correlation_id = self.send(api, fields, body, read.version if read else None)
+        correlation_id = self.send(api, fields, body)
         delay = _quota_delay(self._unanswered_bytes, self._bytes_in)
         if api in ("fetch", "fetch_filtered"):
             delay = _quota_delay(_USUAL_FETCH_RESPONSE_BYTES, self._bytes_out)
         self._unanswered_bytes = 0
         sent_at = self.used_at
-        self._pending[correlation_id] = _Pending(outcome, sent_at, sent_at + hold, timeout + hold, delay, read)
+        self._pending[correlation_id] = _Pending(outcome, sent_at, sent_at + hold, timeout + hold, delay)
         if self._timer is None:
             self._timer = self._loop.call_later(_CHECK_EVERY_S, self._check_deadlines)
         return outcome
 
-    def send(self, api: str, fields: Mapping[str, object], body: bytes = b"", version: int | None = None) -> int:
+    def send(self, api: str, fields: Mapping[str, object], body: bytes = b"") -> int:
         """Sends without expecting a response. Returns the correlation id."""
         correlation_id = next(self._ids)
         self.used_at = monotonic()
         self._unanswered_bytes += len(body)
         if not self.is_closed:
-            version = version or lowest_version(api, fields, body)
-            self._link.send(encode_request(version, api, correlation_id, fields), body)
+            self._link.send(encode_request(lowest_version(api, fields, body), api, correlation_id, fields), body)
         return correlation_id
 
     def close(self, cause: SedgeError) -> None:
@@ -148,22 +133,8 @@ class Channel:
             self._listener.on_doubt()
         if pending := self._pending.pop(correlation_id, None):
             self._newest_answered_at = max(self._newest_answered_at, pending.sent_at)
-            if not pending.outcome.done() and not self._try_other_version(pending, outcome):
+            if not pending.outcome.done():
                 pending.outcome.set_result(outcome)
-
-    def _try_other_version(self, pending: _Pending, outcome: Outcome) -> bool:
-        read = pending.read
-        if read is not None and read.version == 2 and isinstance(outcome, UnsupportedVersionError):
-            self._version_1_until, version, next_read = monotonic() + _VERSION_1_S, 1, None
-        elif read is not None and read.version == 1 and isinstance(outcome, DamagedError):
-            # If the mesh was upgraded meanwhile, this may be how version 1 reports offsets that hold no record.
-            self._version_1_until, version, next_read = 0.0, 2, read._replace(version=2)
-        else:
-            return False
-        correlation_id = self.send(read.api, read.fields, version=version)
-        due_at = self.used_at + pending.due_at - pending.sent_at
-        self._pending[correlation_id] = pending._replace(sent_at=self.used_at, due_at=due_at, read=next_read)
-        return True
 
     def _fail(self, correlation_id: int, error: SedgeError) -> None:
         outcome = self._pending.pop(correlation_id).outcome

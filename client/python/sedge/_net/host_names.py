@@ -24,7 +24,7 @@ class HostName:
 
     _numbers: list[str] = field(default_factory=list)
     _failure: str = ""
-    _lookup: "asyncio.Future[None] | None" = None
+    _lookup: asyncio.Future[None] | None = None
 
     async def resolve(self, endpoint: str, ipv6: bool) -> str:
         """The endpoint with a number for its host: of the wanted family, if it has one. Raises UnreachableError."""
@@ -41,7 +41,7 @@ class HostName:
         number = next((each for each in self._numbers if each.startswith("[") == ipv6), self._numbers[0])
         return f"tcp://{number}:{port}"
 
-    def _begin_lookup(self, host: str) -> "asyncio.Future[None]":
+    def _begin_lookup(self, host: str) -> asyncio.Future[None]:
         loop = asyncio.get_running_loop()
         lookup: asyncio.Future[None] = loop.create_future()
 
@@ -76,5 +76,5 @@ def _numbers_of(host: str) -> tuple[list[str] | None, str]:
         texts = [to_text(each[4], flags)[0] for each in found]  # with the zone of a link-local address
     except OSError as error:
         # A name that no longer exists has no numbers: its old ones may belong to another host by now.
-        return [] if error.errno == socket.EAI_NONAME else None, error.strerror
+        return [] if error.errno == socket.EAI_NONAME else None, error.strerror or str(error)
     return [f"[{each}]" if ":" in each else each for each in texts], ""

@@ -101,11 +101,18 @@ def _may_be_a_key(run: re.Match[str]) -> bool:
     return len(run[0]) == _KEY_LENGTH and _is_z85(run[0]) and not is_in_a_name and not _PLAIN_PATH.fullmatch(run[0])
 
 
+def utf8_text(name: str, content: bytes) -> str:
+    try:
+        return content.decode("utf-8-sig")
+    except UnicodeDecodeError as error:
+        line = error.object.count(b"\n", 0, error.start) + 1
+    raise KeyFileError(f"{name}: line {line} is not UTF-8; convert the text with `iconv -f ENCODING -t UTF-8`")
+
+
 def parse_certificate(name: str, content: bytes) -> dict[str, bytes]:
     """Returns the "public-key" and "secret-key" that the file has. An error never quotes the file."""
-    encoding = "utf-16" if content.startswith((b"\xff\xfe", b"\xfe\xff")) else "utf-8-sig"
     keys = {}
-    for number, line in enumerate(content.decode(encoding, errors="replace").splitlines(), 1):
+    for number, line in enumerate(utf8_text(name, content).splitlines(), 1):
         if entry := _KEY_LINE.match(line):
             value = _KEY_VALUE.fullmatch(entry[2])
             if value is None or not _is_z85(value[2]):

@@ -48,7 +48,7 @@ class HandshakeAborted(AuthenticationError):
 class Link:
     def __init__(
         self,
-        context: "zmq.Context[zmq.Socket[bytes]]",
+        context: zmq.Context[zmq.Socket[bytes]],
         endpoint: str,
         numeric_endpoint: str,
         keys: Keys | None,
@@ -101,7 +101,7 @@ class Link:
     def read(self) -> None:
         self._is_read_scheduled = False
         for _ in range(_MESSAGES_PER_ITERATION):
-            if self._socket.closed or not self._socket.get(zmq.EVENTS) & zmq.POLLIN:  # type: ignore[operator]
+            if self._socket.closed or not self._socket.get(zmq.EVENTS) & zmq.POLLIN:  # type: ignore[operator, arg-type]
                 return
             self._on_message(self._socket.recv_multipart(zmq.DONTWAIT))
         self._schedule_read()

@@ -113,7 +113,7 @@ class MeshView:
         channel = connected[0] if connected else min(talking, key=lambda each: (each is self._asked, each.used_at))
         await asyncio.wait([self._ask(channel)], timeout=_ASK_ANOTHER_AFTER_S)
 
-    def _ask(self, channel: Channel) -> "asyncio.Future[Outcome]":
+    def _ask(self, channel: Channel) -> asyncio.Future[Outcome]:
         self._asked, self._asked_at = channel, monotonic()
         if self._leaders:
             pending = channel.request("metadata", {"topics": list(self._leaders)}, _TIMEOUT_S)
@@ -122,7 +122,7 @@ class MeshView:
         pending.add_done_callback(functools.partial(self._on_response, channel))
         return pending
 
-    def _on_response(self, channel: Channel, pending: "asyncio.Future[Outcome]") -> None:
+    def _on_response(self, channel: Channel, pending: asyncio.Future[Outcome]) -> None:
         outcome = pending.result()
         self._is_complete = False
         if isinstance(outcome, SedgeError):

@@ -12,7 +12,6 @@ from time import monotonic
 
 from .._runtime.pacing import Backoff
 from .._wire.messages import Response, restate
-from .._wire.versions import explain_old_node
 from ..errors import RetriableError, SedgeError, TimedOutError, UnknownTopicError, UnreachableError
 from ..records import TopicPartition
 from .channel import Channel
@@ -87,7 +86,7 @@ class Router:
         channel = await self.channel(partition, timeout)
         outcome = await channel.request(api, fields, timeout, hold=hold)
         if isinstance(outcome, SedgeError):
-            raise explain_old_node(api, fields, outcome)
+            raise outcome
         return outcome
 
     async def call(
@@ -140,5 +139,5 @@ class Router:
             raise error
         outcome = pending.result()
         if isinstance(outcome, SedgeError):
-            raise explain_old_node(api, fields, outcome)
+            raise outcome
         return outcome

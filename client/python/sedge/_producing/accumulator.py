@@ -7,7 +7,6 @@ import math
 from collections import deque
 from collections.abc import Callable
 from time import monotonic, time_ns
-from typing import Generic
 
 import msgpack
 
@@ -21,7 +20,7 @@ from ..errors import BufferFullError, InvalidRecordError, RecordTooLargeError, S
 from ..records import TopicPartition
 from .batch import OutgoingBatch, Stored
 from .failures import UnseenFailures, count_records
-from .futures import FutureT
+from .futures import BaseDeliveryFuture
 from .options import ProducerOptions
 from .queues import PartitionQueue, TopicQueues
 from .record_parts import RECORD_FRAMING_BYTES, Headers, to_bytes, to_header_pairs
@@ -42,7 +41,7 @@ class BufferFull(Exception):
         self.space_freed = space_freed
 
 
-class Accumulator(Generic[FutureT]):
+class Accumulator[FutureT: BaseDeliveryFuture]:
     def __init__(
         self, io: IoThread, options: ProducerOptions, future_type: type[FutureT], wake: Callable[[PartitionQueue], None]
     ) -> None:
@@ -72,7 +71,7 @@ class Accumulator(Generic[FutureT]):
         partition: int | None,
         timestamp_ms: int | None,
     ) -> FutureT:
-        """Never waits. This is the hot path, so the usual case calls no other Python function."""
+        """Never waits. This is the hot path, so the usual case calls no Python function but the lock's."""
         size = RECORD_FRAMING_BYTES
         if value is not None:
             if type(value) is not bytes:
@@ -91,7 +90,7 @@ class Accumulator(Generic[FutureT]):
             self._warn_of_seconds(topic, timestamp_ms)
         try:
             queues = self._topics[topic]
-        except (KeyError, TypeError):
+        except KeyError, TypeError:
             raise TopicNotDescribed from None
         if key is None and queues.needs_keys:
             # The node would reject the whole batch, with the records of other calls.
@@ -126,7 +125,6 @@ class Accumulator(Generic[FutureT]):
                 return future
             space_freed = self._space_freed = self._space_freed or Promise()
             self.hurry_all()
-        # Python 3.10 leaves the lock held if KeyboardInterrupt arrives while another exception ends the block.
         raise BufferFull(space_freed)
 
     def _warn_of_seconds(self, topic: str, timestamp_ms: int) -> None:

@@ -3,7 +3,7 @@
 import math
 from collections.abc import Callable
 from time import monotonic
-from typing import Any, Generic, Literal
+from typing import Any, Literal
 
 from .._arguments import check_callables, check_choice, check_free_name, check_int, check_seconds, check_topic
 from .._net.keys import KeyPath
@@ -16,7 +16,7 @@ from .._wire.compression import CODECS
 from ..errors import BufferFullError, InvalidRecordError, RecordTooLargeError, UnknownPartitionError
 from ..partitioners import Partitioner
 from .accumulator import BufferFull, TopicNotDescribed
-from .futures import FutureT
+from .futures import BaseDeliveryFuture
 from .options import ProducerOptions
 from .record_parts import Data, Headers
 from .service import ProducerService
@@ -28,7 +28,7 @@ _DESCRIBE_AGAIN_AFTER_S = 1.0
 _INTERRUPTED_CLOSE_S = 2.0
 
 
-class ProducerBase(Client, Generic[FutureT]):
+class ProducerBase[FutureT: BaseDeliveryFuture](Client):
     _future_type: type[FutureT]
 
     def __init__(

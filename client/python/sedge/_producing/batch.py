@@ -21,10 +21,10 @@ class BatchOwner(Protocol):
     @property
     def io(self) -> IoThread: ...
 
-    def on_awaited(self, batch: "OutgoingBatch") -> None:
+    def on_awaited(self, batch: OutgoingBatch) -> None:
         """The application waits for one of the batch's records."""
 
-    def on_failure_seen(self, batch: "OutgoingBatch", index: int) -> None:
+    def on_failure_seen(self, batch: OutgoingBatch, index: int) -> None:
         """The application has learnt that this record failed."""
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import math
 from collections.abc import Callable, Generator
-from typing import Any, TypeVar
+from typing import Any
 
 from .._arguments import check_callables, check_seconds
 from .._runtime.logs import log
@@ -16,8 +16,6 @@ from .._wire.messages import restate
 from ..errors import SedgeError, TimedOutError
 from ..records import Delivery
 from .batch import OutgoingBatch
-
-FutureT = TypeVar("FutureT", bound="BaseDeliveryFuture")
 
 _MAX_RELAYED_CALLBACKS = 10_000
 _CATCH_UP_S = 0.1

@@ -129,7 +129,7 @@ class PartitionSender:
         self._next_sequence = (self._next_sequence + batch.count) % SEQUENCE_MODULUS
         self._next_number += 1
 
-    def _transmit(self, channel: Channel, batch: OutgoingBatch) -> "asyncio.Future[Outcome]":
+    def _transmit(self, channel: Channel, batch: OutgoingBatch) -> asyncio.Future[Outcome]:
         place = {"topic": self._partition.topic, "partition": self._partition.partition}
         timeout = min(REQUEST_TIMEOUT_S, self._options.delivery_timeout)
         if self._options.acks == 0:

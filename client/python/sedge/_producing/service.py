@@ -3,7 +3,6 @@
 import contextlib
 import secrets
 from time import monotonic
-from typing import Generic
 
 from .._admin.decoding import decode_topic
 from .._net.router import Router
@@ -16,7 +15,7 @@ from ..records import TopicPartition
 from .accumulator import Accumulator
 from .batch import OutgoingBatch
 from .failures import count_records
-from .futures import FutureT
+from .futures import BaseDeliveryFuture
 from .options import ProducerOptions
 from .queues import PartitionQueue
 from .sender import PartitionSender
@@ -24,7 +23,7 @@ from .sender import PartitionSender
 _DESCRIBE_AGAIN_S = 2.0
 
 
-class ProducerService(Generic[FutureT]):
+class ProducerService[FutureT: BaseDeliveryFuture]:
     def __init__(self, io: IoThread, router: Router, options: ProducerOptions, future_type: type[FutureT]) -> None:
         self.accumulator = Accumulator(io, options, future_type, self._wake)
         self._router, self._options = router, options

@@ -3,7 +3,7 @@
 import math
 import weakref
 from collections.abc import Coroutine
-from typing import Any, ClassVar, NoReturn, TypeVar
+from typing import Any, ClassVar, NoReturn
 
 from .._arguments import check_seconds
 from .._net.keys import KeyPath
@@ -15,8 +15,6 @@ from .process_exit import watch_worker_exit
 from .relay import callback_relay
 from .threads import is_in_hub
 from .waiting import AsyncioWaiter, Waiter
-
-T = TypeVar("T")
 
 DEFAULT_TIMEOUT_S = 10.0
 _LOG_PATIENCE_S = 0.5
@@ -55,7 +53,7 @@ class Client:
         weakref.finalize(self, self._io.close, math.inf).atexit = False
         watch_worker_exit(is_producer=self._io.flush is not None)
 
-    async def _run(self, work: Coroutine[Any, Any, T]) -> T:
+    async def _run[T](self, work: Coroutine[Any, Any, T]) -> T:
         return await self._waiter.run(self._io, work)
 
     async def _stop_io(self, grace: float) -> None:

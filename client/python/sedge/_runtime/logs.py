@@ -94,7 +94,7 @@ class _Log:
     def _deliver(self, message: _Message) -> None:
         try:
             message.handle()
-        except (Exception, SystemExit):  # for example, the handler's producer is closed
+        except Exception, SystemExit:  # for example, the handler's producer is closed
             message.print()
         self._pending_warnings.pop(message, None)
 

@@ -12,10 +12,10 @@ _FIRST_PAUSE_S = 0.02
 _LONGEST_PAUSE_S = 1.0
 _LONGEST_LEADER_PAUSE_S = 0.1  # an election takes tenths of a second
 
-_tasks: set["asyncio.Task[None]"] = set()  # an event loop holds only weak references to its tasks
+_tasks: set[asyncio.Task[None]] = set()  # an event loop holds only weak references to its tasks
 
 
-def spawn(work: Coroutine[Any, Any, None]) -> "asyncio.Task[None]":
+def spawn(work: Coroutine[Any, Any, None]) -> asyncio.Task[None]:
     """Starts a background task, which the I/O thread cancels when it ends."""
     task = asyncio.get_running_loop().create_task(work)
     _tasks.add(task)
@@ -23,18 +23,18 @@ def spawn(work: Coroutine[Any, Any, None]) -> "asyncio.Task[None]":
     return task
 
 
-def _on_task_done(task: "asyncio.Task[None]") -> None:
+def _on_task_done(task: asyncio.Task[None]) -> None:
     _tasks.discard(task)
     if not task.cancelled() and task.exception() is not None:
         log.error("a background task failed", cause=task.exception())
 
 
-def resolve(future: "asyncio.Future[None]") -> None:
+def resolve(future: asyncio.Future[None]) -> None:
     if not future.done():
         future.set_result(None)
 
 
-async def wait_for_future(future: "asyncio.Future[None]", timeout: float) -> None:
+async def wait_for_future(future: asyncio.Future[None], timeout: float) -> None:
     """Resolves the future after `timeout` seconds, which may be infinite, unless somebody else does first."""
     if timeout == math.inf:
         return await future

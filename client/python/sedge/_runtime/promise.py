@@ -6,12 +6,10 @@ I/O thread for good. These classes need no lock.
 
 import asyncio
 from collections.abc import Callable, Coroutine
-from typing import Any, Generic, TypeVar
-
-T = TypeVar("T")
+from typing import Any
 
 
-class Promise(Generic[T]):
+class Promise[T]:
     value: T
     """Exists once `is_done` is true."""
 
@@ -38,7 +36,7 @@ class Promise(Generic[T]):
             callback()
 
 
-class Job(Promise["asyncio.Task[T]"]):
+class Job[T](Promise["asyncio.Task[T]"]):
     """A coroutine for the I/O thread, which calls these methods. The value is the finished task."""
 
     def __init__(self, work: Coroutine[Any, Any, T]) -> None:
@@ -52,7 +50,7 @@ class Job(Promise["asyncio.Task[T]"]):
     def cancel(self) -> None:
         self._task.cancel()
 
-    def _on_done(self, task: "asyncio.Task[T]") -> None:
+    def _on_done(self, task: asyncio.Task[T]) -> None:
         if not task.cancelled():
             task.exception()  # otherwise asyncio logs it when the caller has stopped waiting
         self.fulfil(task)

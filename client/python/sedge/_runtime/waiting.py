@@ -12,15 +12,13 @@ import math
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Coroutine
 from time import monotonic
-from typing import Any, TypeVar
+from typing import Any
 
 from .io_thread import IoThread
 from .logs import waits_for_callers_handler
 from .pacing import resolve, wait_for_future
 from .promise import Promise
 from .threads import is_io_thread, new_gate
-
-T = TypeVar("T")
 
 _TIME_SLICE_S = 0.005
 _CHECK_SIGNALS_S = 0.5  # a signal that arrives just before a wait begins does not interrupt it
@@ -40,10 +38,10 @@ class Waiter(ABC):
         """Lets the application's other tasks run, if this one has been running for a while."""
 
     @abstractmethod
-    async def call_back(self, callback: Callable[[T], object], argument: T) -> None:
+    async def call_back[T](self, callback: Callable[[T], object], argument: T) -> None:
         """Calls a function of the application."""
 
-    async def run(self, io: IoThread, work: Coroutine[Any, Any, T]) -> T:
+    async def run[T](self, io: IoThread, work: Coroutine[Any, Any, T]) -> T:
         """Runs a coroutine on the I/O thread, and cancels it if the caller is interrupted or cancelled."""
         if io.would_deadlock():
             work.close()
@@ -64,7 +62,7 @@ class BlockingWaiter(Waiter):
     async def share_loop(self) -> None:
         pass
 
-    async def call_back(self, callback: Callable[[T], object], argument: T) -> None:
+    async def call_back[T](self, callback: Callable[[T], object], argument: T) -> None:
         callback(argument)
 
 
@@ -79,7 +77,7 @@ class AsyncioWaiter(Waiter):
             await asyncio.sleep(0)
             self._share_at = monotonic() + _TIME_SLICE_S
 
-    async def call_back(self, callback: Callable[[T], object], argument: T) -> None:
+    async def call_back[T](self, callback: Callable[[T], object], argument: T) -> None:
         result = callback(argument)
         if inspect.isawaitable(result):
             await result
@@ -122,12 +120,12 @@ async def suspend_on(promise: Promise[Any], timeout: float) -> bool:
     return promise.is_done
 
 
-def post_to(loop: asyncio.AbstractEventLoop, function: Callable[[T], object], argument: T) -> None:
+def post_to[T](loop: asyncio.AbstractEventLoop, function: Callable[[T], object], argument: T) -> None:
     with contextlib.suppress(RuntimeError):  # the application has closed its loop
         loop.call_soon_threadsafe(function, argument)
 
 
-def run_blocking(work: Coroutine[Any, Any, T]) -> T:
+def run_blocking[T](work: Coroutine[Any, Any, T]) -> T:
     try:
         work.send(None)
     except StopIteration as finished:

@@ -93,7 +93,7 @@ class TransactionBase:
         failure = self._work.failure
         try:
             await self._abort(None if isinstance(error, Exception) else _INTERRUPTED_ABORT_S)
-        except (FencedError, ClosedError):
+        except FencedError, ClosedError:
             if isinstance(error, SedgeError):
                 raise  # otherwise it would hide the application's own exception
         if failure is not None and isinstance(error, SedgeError) and type(error) is not type(failure):

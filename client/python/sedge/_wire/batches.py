@@ -136,7 +136,7 @@ def _read_origin(extension: memoryview) -> Origin | None:
             return None
         mesh, topic, partition, offset = origin[:4]
         return Origin(str(mesh, "utf-8"), str(topic, "utf-8"), index(partition), index(offset))
-    except (AttributeError, TypeError, ValueError, LookupError, msgpack.UnpackException):
+    except AttributeError, TypeError, ValueError, LookupError, msgpack.UnpackException:
         return None  # as in libsedge: the records are still readable
 
 

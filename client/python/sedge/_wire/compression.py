@@ -1,7 +1,8 @@
 """The codecs of batch bodies."""
 
+from compression import zstd
+
 import lz4.frame
-import zstandard
 
 from ..errors import CorruptBatchError
 from . import limits
@@ -15,7 +16,7 @@ def compress(codec: int, body: bytes | memoryview) -> tuple[int, bytes | memoryv
     """Returns the codec used and the result. A body that does not shrink stays as it is, so it still fits its topic."""
     if codec == NONE:
         return NONE, body
-    compressed: bytes = zstandard.compress(body, _ZSTD_LEVEL) if codec == ZSTD else lz4.frame.compress(body)
+    compressed: bytes = zstd.compress(body, _ZSTD_LEVEL) if codec == ZSTD else lz4.frame.compress(body)
     return (codec, compressed) if len(compressed) < len(body) else (NONE, body)
 
 
@@ -25,23 +26,11 @@ def decompress(codec: int, body: memoryview) -> bytes | memoryview:
         return body
     if codec not in (ZSTD, LZ4):
         raise CorruptBatchError(f"a batch has the unknown codec {codec}")
+    decompressor = zstd.ZstdDecompressor() if codec == ZSTD else lz4.frame.LZ4FrameDecompressor()
     try:
-        expanded = _expand_zstd(body) if codec == ZSTD else _expand_lz4(body)
-    except (zstandard.ZstdError, RuntimeError) as error:
+        expanded: bytes = decompressor.decompress(bytes(body), max_length=limits.DECOMPRESSED_BYTES)
+    except (zstd.ZstdError, RuntimeError) as error:
         raise CorruptBatchError(f"a batch does not decompress: {error}") from error
-    if expanded is None:
+    if not decompressor.eof:
         raise CorruptBatchError(f"a batch is incomplete, or expands to more than {limits.DECOMPRESSED_BYTES} bytes")
     return expanded
-
-
-def _expand_zstd(body: memoryview) -> bytes | None:
-    # max_output_size applies only to frames that do not declare their size.
-    if zstandard.frame_content_size(body) > limits.DECOMPRESSED_BYTES:
-        return None
-    return zstandard.ZstdDecompressor().decompress(body, max_output_size=limits.DECOMPRESSED_BYTES)
-
-
-def _expand_lz4(body: memoryview) -> bytes | None:
-    decompressor = lz4.frame.LZ4FrameDecompressor()
-    expanded: bytes = decompressor.decompress(bytes(body), max_length=limits.DECOMPRESSED_BYTES)
-    return expanded if decompressor.eof else None

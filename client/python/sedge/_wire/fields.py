@@ -2,14 +2,12 @@
 
 from __future__ import annotations
 
-from typing import Any, TypeVar
+from typing import Any
 
 from ..errors import ProtocolError
 
-T = TypeVar("T")
 
-
-def expect(value: object, kind: type[T], name: str) -> T:
+def expect[T](value: object, kind: type[T], name: str) -> T:
     if type(value) is not kind or (isinstance(value, int) and value < 0):
         raise ProtocolError(f"the node's response has a missing or invalid {name!r}")
     return value
@@ -19,11 +17,11 @@ class Fields:
     def __init__(self, values: object) -> None:
         self._values: dict[str, Any] = expect(values, dict, "map")
 
-    def get(self, name: str, kind: type[T], default: T | None = None) -> T:
+    def get[T](self, name: str, kind: type[T], default: T | None = None) -> T:
         """Without a default, the field is required. An int must not be negative."""
         return expect(self._values.get(name, default), kind, name)
 
-    def optional(self, name: str, kind: type[T]) -> T | None:
+    def optional[T](self, name: str, kind: type[T]) -> T | None:
         return None if self._values.get(name) is None else self.get(name, kind)
 
     def child(self, name: str) -> Fields:

@@ -6,7 +6,7 @@ import inspect
 from collections.abc import Awaitable, Callable, Iterable
 from fnmatch import fnmatchcase
 from time import monotonic
-from typing import Any, ClassVar, TypeVar
+from typing import Any, ClassVar
 
 from .._arguments import check_callables, check_group, check_int, check_seconds, check_topic, wrong_type
 from .._consuming.base import ConsumerBase, check_topics
@@ -22,7 +22,6 @@ from ..records import Record
 from .clients import DeadLetterSink, JobSource
 from .dead_letters import dead_letter_headers, describe_failure
 
-T = TypeVar("T")
 Handler = Callable[[Record], object]
 
 _CHECK_STOP_S = 0.25
@@ -173,7 +172,7 @@ class WorkerBase:
             raise _job_failed(record, f"{summary} and stays uncommitted, because {cause}") from rejection
         log.warning("%s and is now in topic %r", summary, sink.topic, cause=error)
 
-    async def _outlast_outage(self, what: str, step: Callable[[], Awaitable[T]]) -> T:
+    async def _outlast_outage[T](self, what: str, step: Callable[[], Awaitable[T]]) -> T:
         has_warned = False
         while True:
             try:

@@ -34,7 +34,7 @@ class JobSource(ConsumerBase):
         """False if the partition is no longer this member's."""
         try:
             await self._commit(None, None)
-        except (UnknownMemberError, NotAssignedError, UnknownGroupError, UnknownTopicError):
+        except UnknownMemberError, NotAssignedError, UnknownGroupError, UnknownTopicError:
             return False
         return True
 

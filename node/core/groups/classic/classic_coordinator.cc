@@ -5,6 +5,7 @@
 
 #include "node/core/groups/classic/classic_messages.h"
 #include "node/core/requests/heartbeat_wait.h"
+#include "schema/util/format.h"
 #include "schema/util/printable.h"
 
 namespace sedge::node {
@@ -58,7 +59,6 @@ Status ClassicCoordinator::join(std::uint64_t now_ms, const GroupAsker& from, co
 }
 
 Status ClassicCoordinator::check_join(const JoinGroupRequest& request) const {
-    if (!store_.room().new_forms.ok()) return store_.room().new_forms;
     if (Status status = check_join_fields(request); !status.ok()) return status;
     if (store_.group(request.group).members.count_kafka_members() > 0)
         return {ErrorCode::busy,
@@ -85,8 +85,7 @@ Status ClassicCoordinator::check_member_limits(std::string_view group) const {
                          found->second.sessions.size() + found->second.promised_ids.size() >= limits::kMaxGroupMembers;
     if (!is_full) return {};
     // As in Kafka, a full group is no reason to retry.
-    return {ErrorCode::invalid_config,
-            "group '" + std::string(group) + "' has " + std::to_string(limits::kMaxGroupMembers) + " members already"};
+    return {ErrorCode::invalid_config, formatted("group '{}' has {} members already", group, limits::kMaxGroupMembers)};
 }
 
 // As in Kafka, a static member's id begins with its instance, by which franz-go recognizes a restarted leader.
@@ -95,8 +94,7 @@ std::string ClassicCoordinator::draw_member_id(const JoinGroupRequest& request) 
     // The id must be one that commit_offsets takes.
     std::string id((request.instance.empty() ? request.client_id : request.instance)
                        .substr(0, limits::kMaxMemberIdBytes - kSuffix.size()));
-    std::ranges::replace_if(
-        id, [](unsigned char c) { return c < ' ' || c > '~'; }, '_');
+    std::ranges::replace_if(id, [](unsigned char c) { return c < ' ' || c > '~'; }, '_');
     constexpr std::string_view kHex = "0123456789abcdef";
     for (const char c : kSuffix) id += c == 'x' ? kHex[static_cast<std::uint8_t>(random_.below(kHex.size()))] : c;
     return id;
@@ -317,8 +315,9 @@ Status ClassicCoordinator::change(std::uint64_t now_ms, std::string_view name, c
     const GroupLimits& most = store_.limits();
     if (may_grow && value.size() > group.classic_bytes) {
         if (value.size() + kClassicSlackBytes > most.record_bytes)
-            return {ErrorCode::record_too_large, "the subscriptions and assignments of one group take at most " +
-                                                     std::to_string(most.record_bytes) + " bytes"};
+            return {
+                ErrorCode::record_too_large,
+                formatted("the subscriptions and assignments of one group take at most {} bytes", most.record_bytes)};
         if (!store_.admits(LimitId::group_subscriptions, most.classic_bytes, store_.usage().classic_bytes,
                            value.size() - group.classic_bytes, &ConsumerGroup::classic_bytes))
             return store_.reject_at(LimitId::group_subscriptions);

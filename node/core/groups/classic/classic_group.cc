@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "schema/limits.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 namespace {
@@ -91,7 +92,7 @@ Status ClassicGroup::check_member(std::string_view member, std::string_view inst
     Status status = check_member(member, instance);
     if (!status.ok() || its_generation == generation) return status;
     return {ErrorCode::stale_generation,
-            "the group is in generation " + std::to_string(generation) + ", not " + std::to_string(its_generation)};
+            formatted("the group is in generation {}, not {}", generation, its_generation)};
 }
 
 bool ClassicGroup::all_support(std::string_view name) const {

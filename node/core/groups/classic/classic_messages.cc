@@ -4,14 +4,15 @@
 #include <string>
 
 #include "schema/request.h"
+#include "schema/util/format.h"
 #include "schema/util/printable.h"
 
 namespace sedge::node {
 
 Status check_join_fields(const JoinGroupRequest& request) {
     if (request.session_ms < limits::kMinSessionMs || request.session_ms > limits::kMaxSessionMs)
-        return {ErrorCode::invalid_config, "a session lasts from " + std::to_string(limits::kMinSessionMs) + " to " +
-                                               std::to_string(limits::kMaxSessionMs) + " ms"};
+        return {ErrorCode::invalid_config,
+                formatted("a session lasts from {} to {} ms", limits::kMinSessionMs, limits::kMaxSessionMs)};
     if (!request.instance.empty())
         if (Status status = check_free_name(request.instance, "the name of an instance"); !status.ok()) return status;
     const auto is_legal = [](std::string_view name) {

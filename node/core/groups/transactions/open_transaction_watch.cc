@@ -6,6 +6,7 @@
 
 #include "node/core/base/health_text.h"
 #include "schema/request.h"
+#include "schema/util/format.h"
 #include "schema/util/shell_word.h"
 
 namespace sedge::node {
@@ -119,9 +120,9 @@ std::string OpenTransactionWatch::problem_text(const Key& key, std::uint64_t age
     const bool is_named = name != names_.end() && !name->second.empty();
     std::string text = is_named ? "the transaction of '" + name->second + "'"
                                 : "a transaction of producer " + std::to_string(producer.id.value);
-    text += " has been open for " + open_time_text(age_ms) + " and holds committed readers at offset " +
-            std::to_string(first.value);
-    if (partitions > 1) text += ", also in " + std::to_string(partitions - 1) + " more of this node's partitions";
+    text += formatted(" has been open for {} and holds committed readers at offset {}", open_time_text(age_ms),
+                      first.value);
+    if (partitions > 1) text += formatted(", also in {} more of this node's partitions", partitions - 1);
     if (!is_named) {
         return text + "; it ends once the topic '" + std::string(kGroupsTopic) +
                "' and this partition have a leader and enough replicas in sync";

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "node/core/groups/transactions/transaction_requests.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 namespace {
@@ -34,14 +35,15 @@ Status was_aborted(std::string_view reason) {
 
 Status waits_for_marker(std::string_view id, const Completion& completion) {
     const auto& [topic, indexes] = *completion.partitions.by_topic().begin();
-    return {ErrorCode::transaction_pending, "an earlier transaction of the " + quoted_id(id) + " waits for partition " +
-                                                std::to_string(indexes.begin()->value) + " of topic '" + topic +
-                                                "'; try again"};
+    return {ErrorCode::transaction_pending,
+            formatted("an earlier transaction of the {} waits for partition {} of topic '{}'; try again", quoted_id(id),
+                      indexes.begin()->value, topic)};
 }
 
 Status too_large_to_store(std::size_t limit_bytes) {
-    return {ErrorCode::record_too_large, "the transaction's partitions and offsets take more than " +
-                                             std::to_string(limit_bytes) + " bytes; use smaller transactions"};
+    return {ErrorCode::record_too_large,
+            formatted("the transaction's partitions and offsets take more than {} bytes; use smaller transactions",
+                      limit_bytes)};
 }
 
 TransactionResponse response_with(ProducerEpoch producer) { return {producer.id, producer.epoch}; }
@@ -150,11 +152,10 @@ TransactionCoordinator::Output TransactionCoordinator::on_request(Now now, const
 
 Status TransactionCoordinator::init(const Asker& from, const InitTransactionsRequest& request) {
     const std::string_view id = request.transactional_id;
-    if (!room_.new_forms.ok()) return room_.new_forms;
     if (request.timeout_ms < limits::kMinTransactionTimeoutMs ||
         request.timeout_ms > limits::kMaxTransactionTimeoutMs) {
         return {ErrorCode::invalid_config,
-                "a transaction's time-out is 100 ms to 1 hour, not " + std::to_string(request.timeout_ms) + " ms"};
+                formatted("a transaction's time-out is 100 ms to 1 hour, not {} ms", request.timeout_ms)};
     }
     Item* item = table_.find(id);
     const ProducerEpoch asker{request.producer_id, request.epoch};
@@ -224,8 +225,9 @@ Status TransactionCoordinator::make_room_for_id() {
         if (room_.share.admits({"transactional_ids", limits_.ids, table_.entries().size()}, ResourceKind::transaction,
                                table_.entries(), [](const auto& /*entry*/) { return 1U; }))
             return {};
-        return {ErrorCode::busy, "the mesh has " + std::to_string(table_.entries().size()) +
-                                     " transactional ids in use; reuse ids, or raise --max-transactional-ids"};
+        return {ErrorCode::busy,
+                formatted("the mesh has {} transactional ids in use; reuse ids, or raise --max-transactional-ids",
+                          table_.entries().size())};
     }
     forget(oldest->first);
     return {};
@@ -535,7 +537,7 @@ void TransactionCoordinator::review(Item& item) {
     if (has_expired) return forget(item.first);
     if (now_ms >= timeout_ms) {
         (void)abort(item, Cause::timeout,
-                    "it was open for longer than its time-out of " + std::to_string(entry.state.timeout_ms) + " ms");
+                    formatted("it was open for longer than its time-out of {} ms", entry.state.timeout_ms));
     } else if (!store(item.first, entry.state).ok()) {
         entry.store_ms = now_ms + kStoreCompletionsMs;
     }

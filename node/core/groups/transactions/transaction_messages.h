@@ -1,4 +1,4 @@
-// The messages between the transaction coordinator and the partitions' leaders (feature level 2). Any of them may be
+// The messages between the transaction coordinator and the partitions' leaders. Any of them may be
 // lost, repeated or delayed without harm.
 #pragma once
 
@@ -31,7 +31,7 @@ struct ReportedTransaction {
     LastAppend last{};
     std::uint64_t age_ms = 0;
     bool wants_name = false;
-    bool is_doomed = false;  // the node wants to drop its records (open_records.h); release 0.2 ignores this
+    bool is_doomed = false;  // the node wants to drop its records (open_records.h)
     bool operator==(const ReportedTransaction&) const = default;
 };
 

@@ -6,12 +6,13 @@
 
 #include "node/core/base/errors.h"
 #include "node/core/topics/internal_topics.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 namespace {
 
 Status too_many_in_transaction(std::size_t limit, const char* what) {
-    return {ErrorCode::record_too_large, "a transaction has at most " + std::to_string(limit) + " " + what};
+    return {ErrorCode::record_too_large, formatted("a transaction has at most {} {}", limit, what)};
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "node/core/groups/transactions/transaction_coordinator.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 namespace {
@@ -77,8 +78,8 @@ void TransactionCoordinator::abort_if_doomed(Item& item, const ReportedTransacti
     if (!open.is_doomed || !item.second.state.abort_reason.empty()) return;
     // If the record cannot be stored, the next report tries again.
     (void)abort(item, Cause::dropped_records,
-                "retention, a disk budget or a purge has to drop its records in partition " +
-                    std::to_string(open.partition.partition.value) + " of topic '" + open.topic + "'");
+                formatted("retention, a disk budget or a purge has to drop its records in partition {} of topic '{}'",
+                          open.partition.partition.value, open.topic));
 }
 
 // A writer that never pauses evades every guarded order, and would hold readers up for ever.

@@ -45,8 +45,8 @@ struct CompactedLog {
     Offset expired_to{};   // the tombstones and markers below it have had their time
     CompactionMark mark{};
     std::vector<Sighting> sightings{};  // oldest first
-    TopicId front{};                    // feature level 3
-    Offset front_end{};                 // below `copy_end`; 0: there is no front copy
+    TopicId front{};
+    Offset front_end{};  // below `copy_end`; 0: there is no front copy
 
     bool has_copy() const { return copy_end > Offset{}; }
     bool has_front() const { return front_end > Offset{}; }

@@ -31,10 +31,6 @@ void CursorPast::add_relayed(const ReceivedRange& range) {
     keep(limits::kMaxPastEpochs, limits::kMaxRelayedRanges);
 }
 
-void CursorPast::drop_filtered() {
-    std::erase_if(relayed_, [](const ReceivedRange& each) { return !each.keys.empty(); });
-}
-
 std::size_t CursorPast::bytes() const {
     std::size_t sum = epochs_.size() * kEpochBytes;
     for (const ReceivedRange& each : relayed_) sum += kRangeBytes + 2 * each.keys.size();

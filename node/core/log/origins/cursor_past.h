@@ -33,7 +33,6 @@ class CursorPast {
         add_epoch(epoch);
     }
     void add_relayed(const ReceivedRange& range);
-    void drop_filtered();
     // Keeps only the newest few of each.
     void shrink();
 

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "node/core/log/checkpoint_budget.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 
@@ -35,9 +36,10 @@ Status OriginIndex::admit(const Partition& partition, const CursorStep& step, st
     if (table != nullptr && table->find(step) != nullptr) return {};
     if (table != nullptr && !shares.admits({"partition_cursors", limits::kMaxOriginsPerPartition, table->size()}, user,
                                            [&] { return table->held_by(user).first; })) {
-        return {ErrorCode::invalid_config, "a partition takes copies from at most " +
-                                               std::to_string(limits::kMaxOriginsPerPartition) +
-                                               " source partitions; copy this one into another topic"};
+        return {
+            ErrorCode::invalid_config,
+            formatted("a partition takes copies from at most {} source partitions; copy this one into another topic",
+                      limits::kMaxOriginsPerPartition)};
     }
     // A topic may take only as much as is still free, so that its writers cannot block the copies into other topics.
     const std::uint64_t more_bytes = OriginTable::stored_bytes(step.mesh_id, step.topic);
@@ -54,9 +56,10 @@ Status OriginIndex::admit(const Partition& partition, const CursorStep& step, st
     if (shares.admits({"cursors", most_bytes, charged_bytes(partition.id.topic), 2 * more_bytes}, user, held_bytes))
         return {};
     return {ErrorCode::invalid_config,
-            "the topic's cursors have reached its share of the " + std::to_string(most_bytes) +
-                " bytes that a node has for all cursors; raise --segment-bytes, or delete topics that receive copies. "
-                "If this topic has most of them, copy into another topic"};
+            formatted("the topic's cursors have reached its share of the {} bytes that a node has for all cursors; "
+                      "raise --segment-bytes, or delete topics that receive copies. If this topic has most of them, "
+                      "copy into another topic",
+                      most_bytes)};
 }
 
 std::uint64_t OriginIndex::admitted_bytes(std::uint64_t segment_bytes) {

@@ -8,6 +8,7 @@
 
 #include "node/core/base/health_kinds.h"
 #include "schema/topics/shipped_source.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 namespace {
@@ -62,10 +63,11 @@ std::optional<std::string> clone_problem_text(Now now, const Partition& partitio
             return older->position.batch_offset > newer->born;
         };
         if (std::ranges::adjacent_find(forks, outlives) == forks.end()) continue;
-        return "topic '" + std::string(forks.front()->topic) + "' of mesh " +
-               std::string(forks.front()->cursor.mesh_id) + " arrives from " + std::to_string(forks.size()) +
-               " copies of one data directory. Their records all arrive here, but none of them "
-               "gets the others' over a link. On all but one, stop the node and run `sedged --data DIR --new-identity`";
+        return formatted(
+            "topic '{}' of mesh {} arrives from {} copies of one data directory. Their records all arrive here, but "
+            "none of them gets the others' over a link. On all but one, stop the node and run `sedged --data DIR "
+            "--new-identity`",
+            forks.front()->topic, forks.front()->cursor.mesh_id, forks.size());
     }
     return std::nullopt;
 }
@@ -85,9 +87,10 @@ Loss loss_of(const Topic& topic, const OriginInfo& origin) {
         loss.is_uncounted = true;
     } else {
         loss.reason = "removed";
-        loss.message = "partition " + std::to_string(origin.partition.value) + " of topic '" + origin.topic +
-                       "' in mesh " + origin.mesh_id +
-                       " dropped them before its link had copied them. Give the source more disk or retention";
+        loss.message = formatted(
+            "partition {} of topic '{}' in mesh {} dropped them before its link had copied them. Give the source more "
+            "disk or retention",
+            origin.partition.value, origin.topic, origin.mesh_id);
     }
     return loss;
 }

@@ -80,15 +80,11 @@ bool read_origin_positions(MsgpackReader& reader, std::uint32_t count, std::vect
     return count > 0;
 }
 
-void write_origin_position(MsgpackWriter& writer, const OriginPosition& position, bool with_history) {
+void write_origin_position(MsgpackWriter& writer, const OriginPosition& position) {
     const auto& [cursor, batch_offset, gap_ms, owner, moved_ms, range, is_partial, filters_tag] = position;
     const bool has_all = is_partial || !range.keys.empty();
-    writer.array(!with_history       ? kOriginPositionFields
-                 : has_all           ? kPartialPositionFields
-                 : range.source == 0 ? kOwnedPositionFields
-                                     : kRelayedPositionFields);
+    writer.array(has_all ? kPartialPositionFields : range.source == 0 ? kOwnedPositionFields : kRelayedPositionFields);
     write_uints(writer, {cursor.next.value, cursor.last_epoch.value, cursor.missed, batch_offset.value, gap_ms});
-    if (!with_history) return;
     write_uints(writer, {owner, moved_ms});
     if (has_all || range.source != 0)
         write_uints(writer, {range.source, range.epoch.value, range.first.value, range.end.value});
@@ -239,19 +235,6 @@ std::vector<ReceivedRange> OriginTable::received_in_part(const CopiedRange& rang
     return found;
 }
 
-void OriginTable::forget_partial() {
-    for (auto& [key, origin] : origins_) {
-        past_bytes_ -= origin.past.bytes();
-        origin.past.drop_filtered();
-        past_bytes_ += origin.past.bytes();
-        for (Position& each : origin.positions) {
-            each.is_partial = false;
-            each.filters_tag = 0;
-            if (!each.relayed.keys.empty()) each.relayed = {};
-        }
-    }
-}
-
 std::vector<OriginTable::History> OriginTable::histories_below(
     Offset end, const std::function<bool(std::uint64_t)>& is_wanted) const {
     std::vector<History> histories;
@@ -352,7 +335,7 @@ std::vector<Offset> OriginTable::batch_offsets() const {
     return offsets;
 }
 
-Buffer OriginTable::encode(Offset settled, bool with_history) const {
+Buffer OriginTable::encode(Offset settled) const {
     Buffer bytes;
     MsgpackWriter writer(bytes);
     writer.array(static_cast<std::uint32_t>(origins_.size()));
@@ -360,13 +343,13 @@ Buffer OriginTable::encode(Offset settled, bool with_history) const {
         const auto& [mesh_id, topic_id, partition] = key;
         Origin origin = present;
         origin.settle(settled);
-        writer.array(kOriginNameFields + (with_history ? 1 : 0) + static_cast<std::uint32_t>(origin.positions.size()));
+        writer.array(kOriginNameFields + 1 + static_cast<std::uint32_t>(origin.positions.size()));
         writer.str(mesh_id);
         writer.str(origin.topic);
         writer.bin(std::as_bytes(std::span(topic_id.bytes)));
         writer.uint(partition.value);
-        if (with_history) writer.bin(origin.past.encode());
-        for (const Position& each : origin.positions) write_origin_position(writer, each, with_history);
+        writer.bin(origin.past.encode());
+        for (const Position& each : origin.positions) write_origin_position(writer, each);
     }
     return bytes;
 }

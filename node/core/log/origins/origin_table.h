@@ -70,8 +70,6 @@ class OriginTable {
     bool has_received(const CopiedRange& range, const CursorStep& step, std::uint64_t owner) const;
     // The ranges of this owner that have brought some keys of these records.
     std::vector<ReceivedRange> received_in_part(const CopiedRange& range, std::uint64_t owner) const;
-    // Release 0.3 reads a table only without partial cursors and filtered ranges.
-    void forget_partial();
     // The cursors whose source_tag() `is_wanted`, as the batches below `end` have left them.
     std::vector<History> histories_below(Offset end, const std::function<bool(std::uint64_t)>& is_wanted) const;
     // What those batches have relayed of the sources.
@@ -101,9 +99,9 @@ class OriginTable {
     // msgpack [origin...]; origin = [mesh_id, topic, topic_id, partition, past, position...], the oldest position
     // first; past = a bin with a CursorPast; position = [next, last_epoch, missed, batch_offset, gap_ms, owner,
     // moved_ms], and the four numbers of `relayed` if it has that. A partial or filtered one has those, its keys and
-    // its flag, or its `filters_tag` if that is not 0. `settled`: as for settle(). Release 0.2 reads a table only
-    // without the history: no past, and five numbers for a position.
-    Buffer encode(Offset settled = {}, bool with_history = true) const;
+    // its flag, or its `filters_tag` if that is not 0. `settled`: as for settle(). A table of format 2 has
+    // no past, and five numbers for a position.
+    Buffer encode(Offset settled = {}) const;
     // nullopt if the bytes are no table, or an empty one.
     static std::optional<OriginTable> decode(ByteView bytes);
     bool operator==(const OriginTable&) const = default;

@@ -56,7 +56,6 @@ void RecordClock::on_members_changed(Now now) { agreement_.review(now, options_.
 
 void RecordClock::mark(Now now) {
     running_.mark(now.monotonic_ms);
-    if (!is_journaled()) return;
     running_.begin_journaling();
     writes_.append({EntryType::running_time, {}, {}, encode_number(running_.mark_ms())});
 }

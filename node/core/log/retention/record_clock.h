@@ -44,8 +44,6 @@ class RecordClock {
     std::uint64_t running_ms(Now now) const { return running_.now_ms(now.monotonic_ms); }
     // The newest mark, which dates appends.
     std::uint64_t mark_ms() const { return running_.mark_ms(); }
-    // True if a checkpoint must hold running time.
-    bool is_journaled() const { return running_.is_journaled() || cluster_.feature_level() >= kFeatureLevel2; }
     // Sets and stores a mark. The caller has ensured the capacity.
     void mark(Now now);
     void mark_before_append(Now now);

@@ -43,7 +43,7 @@ class RunningClock {
     // No mark can be stored: the time since the newest one is dropped, which only keeps records longer.
     void skip_to(std::uint64_t monotonic_ms) { marked_at_ms_ = std::max(marked_at_ms_, monotonic_ms); }
 
-    // Does the journal hold marks? It does from feature level 2 on; until then they live in memory only.
+    // Does the journal hold marks? One of format 1 has none.
     bool is_journaled() const { return is_journaled_; }
     void begin_journaling() { is_journaled_ = true; }
 

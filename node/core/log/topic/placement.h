@@ -37,7 +37,7 @@ std::uint32_t placement_version(const TopicDescription& topic, PartitionIndex pa
 // How many replicas the ring gives a partition. TopicDescription::replicas is how many the topic should have.
 std::uint32_t ring_replicas_of(const TopicDescription& topic);
 
-// --- Edits, for use inside a change of the topic's register. They require feature level 2. ---
+// --- Edits, for use inside a change of the topic's register. ---
 
 // Begins a move, or redirects the one under way. Changes only the rate if `to` is the target already. False, and no
 // change, if `to` is not 1 to kMaxReplicas distinct names, if more than kMaxHolders nodes would hold the partition, or

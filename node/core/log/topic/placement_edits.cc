@@ -7,6 +7,7 @@
 #include "node/core/log/topic/placement.h"
 #include "node/core/log/topic/topic_defaults.h"
 #include "schema/limits.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 namespace {
@@ -124,9 +125,9 @@ Status check_placement_size(const TopicDescription& topic) {
     Buffer bytes;
     encode_topic(topic, bytes);
     if (bytes.size() + placement_growth_bytes(topic.placement) <= kMaxPlacedTopicBytes) return {};
-    return {ErrorCode::invalid_config, "the placement of topic '" + topic.name + "' would take more than " +
-                                           std::to_string(kMaxPlacedTopicBytes) +
-                                           " bytes to describe: move fewer of its partitions at a time"};
+    return {ErrorCode::invalid_config, formatted("the placement of topic '{}' would take more than {} bytes to "
+                                                 "describe: move fewer of its partitions at a time",
+                                                 topic.name, kMaxPlacedTopicBytes)};
 }
 
 }  // namespace sedge::node

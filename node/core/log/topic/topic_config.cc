@@ -172,7 +172,7 @@ static_assert(std::ranges::equal(kSettingAccess, kTopicSettings, {}, &SettingAcc
 
 bool is_listed(const TopicConfig& config, std::size_t index) {
     const SettingAccess& access = kSettingAccess[index];
-    return kTopicSettings[index].feature_level == 1 || (config.compacts && access.is_listed_if_compacted) ||
+    return kTopicSettings[index].unlisted_value.empty() || (config.compacts && access.is_listed_if_compacted) ||
            access.text(config) != access.text(TopicConfig{});
 }
 
@@ -199,12 +199,6 @@ std::vector<std::pair<std::string, std::string>> config_pairs(const TopicConfig&
     if (!config.ancestors.empty()) pairs.emplace_back(kRestoredFrom, format_ancestors(config.ancestors));
     std::ranges::sort(pairs);
     return pairs;
-}
-
-const TopicSetting* setting_of_level(const TopicConfig& config, std::uint32_t feature_level) {
-    for (std::size_t i = 0; i < kTopicSettings.size(); ++i)
-        if (kTopicSettings[i].feature_level == feature_level && is_listed(config, i)) return &kTopicSettings[i];
-    return nullptr;
 }
 
 }  // namespace sedge::node

@@ -33,12 +33,12 @@ struct TopicConfig {
     std::uint64_t tombstone_retention_ms = 24ull * 3600 * 1000;
     std::uint64_t compaction_lag_ms = 0;                                  // younger records are not compacted
     std::optional<std::uint64_t> max_compaction_lag_ms{};                 // a record gets its pass within this time
-    TopicAncestors ancestors{};                                           // restored_from; feature level 3
+    TopicAncestors ancestors{};                                           // restored_from
     bool partitions_fixed = false;                                        // no key can move to another partition
     bool stamps_writer = false;                                           // stamp_writer
     bool linked_both_ways = false;                                        // the nodes set it, see link_cycles.h
     std::string grown_from{kNeverGrown};                                  // the nodes set it, see partition_counts.h
-    std::uint32_t linger_ms = 0;                                          // feature level 4
+    std::uint32_t linger_ms = 0;
     std::optional<AutomaticSettings> automatic{};                         // absent until feature level 5, see topic_defaults.h
 
     bool is_automatic(bool AutomaticSettings::*setting) const { return automatic && (*automatic).*setting; }
@@ -53,11 +53,8 @@ struct TopicConfig {
 // Sets one key. invalid_config that names the key and says what would be right.
 Status set_config(TopicConfig& config, std::string_view key, std::string_view value);
 
-// Every key with its value, as set_config() takes them; sorted by key. A key that release 0.1 does not know is left
-// out while it has its default and does not apply, so that 0.1 can read the descriptions of ordinary topics.
+// Every key with its value, as set_config() takes them; sorted by key. A key is left out while it has its
+// TopicSetting::unlisted_value and does not apply.
 std::vector<std::pair<std::string, std::string>> config_pairs(const TopicConfig& config);
-
-// One of config_pairs() that only nodes of this feature level or a later one can read; nullptr if there is none.
-const TopicSetting* setting_of_level(const TopicConfig& config, std::uint32_t feature_level);
 
 }  // namespace sedge::node

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "schema/util/format.h"
 #include "schema/util/to_size.h"
 
 namespace sedge::node {
@@ -15,8 +16,9 @@ std::size_t open_transaction_limit(std::uint64_t segment_bytes) {
 }
 
 Status too_many_open(const char* where, std::size_t limit) {
-    return {ErrorCode::busy, std::string(where) + " has reached its limit of " + std::to_string(limit) +
-                                 " open transactions; try again, or see `sedge transaction list`"};
+    return {ErrorCode::busy,
+            formatted("{} has reached its limit of {} open transactions; try again, or see `sedge transaction list`",
+                      where, limit)};
 }
 
 }  // namespace

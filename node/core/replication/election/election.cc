@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <string>
 
-#include "node/core/base/feature_level.h"
 #include "node/core/base/random.h"
 #include "node/core/cluster/node_epochs.h"
 #include "node/core/cluster/stranded_nodes.h"
@@ -74,9 +73,7 @@ void Election::review(Now now, const Topic& topic, Partition& partition) {
 
 // --- Epochs ---
 
-// Release 0.2 counts on small epochs when it forces a quorum, so the jumps begin with feature level 3.
 Epoch Election::epoch_after_start(Epoch last) const {
-    if (cluster_.feature_level() < kFeatureLevel3) return Epoch{last.value + 1};
     return jump_epoch(last, Random(options_.random_seed + last.value).next());
 }
 

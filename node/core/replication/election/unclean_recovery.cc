@@ -161,8 +161,7 @@ void UncleanRecovery::request_logs(Now now, const PartitionId& id, const Registe
 void UncleanRecovery::ask_witness(const PartitionId& id, Recovery& recovery, const Buffer& question) {
     recovery.witnessed_end = witness_->witnessed_end(id);
     const std::optional<NodeId> node = witness_->witness_node();
-    if (!node || *node == options_.node_id || !cluster_.is_alive(*node) || cluster_.feature_level() < kFeatureLevel4 ||
-        !recovery.awaited.insert(*node).second)
+    if (!node || *node == options_.node_id || !cluster_.is_alive(*node) || !recovery.awaited.insert(*node).second)
         return;
     recovery.witness = node;
     peers_.send(*node, PeerKind::log_question, question);
@@ -190,7 +189,6 @@ bool UncleanRecovery::on_log_question(const PeerEnvelope& envelope) {
     if (!id) return false;
     const Partition* partition = catalogue_.find(*id);
     const bool has_log = partition != nullptr && partition->role != nullptr;
-    if (!has_log && cluster_.feature_level() < kFeatureLevel4) return true;  // older nodes take any state for a log's
     LogState state = has_log ? state_of(*partition) : LogState{*id, {}, {}, {}, {}};
     state.remembered = std::max(state.remembered, witness_->witnessed_end(*id));
     Buffer payload;
@@ -287,6 +285,7 @@ void UncleanRecovery::decide(Now now, const PartitionId& id) {
     }
     begins_at = std::min(begins_at, best.end + UINT32_MAX);  // the most that one batch can stand for
     std::vector<RecoveredPartition> recovered;
+    recovered.reserve(best.damage.size());
     for (const ReplicaLog::Lost& each : best.damage) {
         recovered.push_back({id.partition, cluster_.name_of(node), each.from, each.to});
     }
@@ -301,7 +300,7 @@ void UncleanRecovery::propose(Now now, const PartitionId& id, Replica log, Offse
     // The mark is for the other replicas, and only their return to the ISR removes it.
     const Topic* topic = catalogue_.find(id.topic);
     const bool is_sole = topic != nullptr && replicas_of(topic->description, id.partition).size() == 1;
-    const bool marks_unclean = !recovery.only_damaged && !is_sole && cluster_.feature_level() >= kFeatureLevel2;
+    const bool marks_unclean = !recovery.only_damaged && !is_sole;
     const auto wanted = recover(lost, lost, log, begins_at, marks_unclean);
     ++proposals_;
     cluster_.change_register(

@@ -9,6 +9,7 @@
 #include "node/core/base/mesh_limits.h"
 #include "node/core/log/topic/placement.h"
 #include "node/core/replication/own_replica.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 namespace {
@@ -21,7 +22,7 @@ std::string isr_wait_text(std::uint64_t waited_ms, std::uint64_t isr_wait_ms) {
     if (isr_wait_ms == UINT64_MAX) return "It waits for ever (--isr-wait)";
     const std::uint64_t left_s = (isr_wait_ms - std::min(waited_ms, isr_wait_ms)) / 1000;
     // Whole minutes, so that the text does not change with every request.
-    return "It leads alone within " + std::to_string(left_s / 60 + 1) + " min (--isr-wait)";
+    return formatted("It leads alone within {} min (--isr-wait)", left_s / 60 + 1);
 }
 
 }  // namespace
@@ -111,11 +112,10 @@ bool LogComparer::on_log_state(Now now, Partition& partition, NodeId from, const
 
 // The mark of an unclean election goes into a new epoch, so that every follower knows of it before it truncates.
 void LogComparer::lead_unclean(Now now, Partition& partition) {
-    const bool can_mark = cluster_.feature_level() >= kFeatureLevel2;
     partition.role->on_unclean_election();
     ++counters_.unclean_elections;
-    proposer_.propose(now, partition, [waited = *partition.role->chosen(), can_mark](const auto& current) {
-        return current == waited ? std::optional(go_on_alone(waited, can_mark)) : std::nullopt;
+    proposer_.propose(now, partition, [waited = *partition.role->chosen()](const auto& current) {
+        return current == waited ? std::optional(go_on_alone(waited)) : std::nullopt;
     });
 }
 

@@ -10,6 +10,7 @@
 #include "node/core/log/checkpoint.h"
 #include "node/core/log/lost_batches.h"
 #include "node/core/log/topic/placement.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 namespace {
@@ -59,11 +60,11 @@ Status Leader::admit(Now now, const Topic& topic, const Partition& partition, Ac
         return {ErrorCode::not_leader, node_name(options_) + " is giving the partition to another node; try again"};
     }
     if (acks == Acks::all && !leader.replicas.enough_in_sync()) {
-        return {ErrorCode::not_enough_replicas,
-                std::to_string(leader.replicas.chosen().isr.size()) + " of " +
-                    std::to_string(target_of(topic.description, partition.id.partition).size()) +
-                    " replicas are in sync, and min_insync is " + std::to_string(topic.description.config.min_insync) +
-                    "; nothing was stored"};
+        return {
+            ErrorCode::not_enough_replicas,
+            formatted("{} of {} replicas are in sync, and min_insync is {}; nothing was stored",
+                      leader.replicas.chosen().isr.size(), target_of(topic.description, partition.id.partition).size(),
+                      topic.description.config.min_insync)};
     }
     if (uncommitted_batches_ >= options_.max_uncommitted_batches && cannot_commit(now, partition)) {
         return {ErrorCode::not_enough_replicas,
@@ -110,11 +111,7 @@ void Leader::on_follow(Now now, Partition& partition, NodeId from, std::uint64_t
 // the cursors of the copies there. Any response that continues from there may reach a log that has since begun anew.
 Buffer Leader::producers_for(const Partition& partition, const Follow& follow, Offset common) const {
     if (!follow.lineage.steps().empty() && common > partition.start) return {};
-    // A new mesh takes seconds to agree on the level that all its nodes have.
-    if (cluster_.feature_level() < kFeatureLevel2 && lowest_feature_level(cluster_.members()) < kFeatureLevel2)
-        return {};
-    const std::uint32_t level = std::max(cluster_.feature_level(), lowest_feature_level(cluster_.members()));
-    return encode_inheritance(partition, partition.start, level);
+    return encode_inheritance(partition, partition.start);
 }
 
 void Leader::on_progress(Now now, Partition& partition, NodeId from, const Progress& progress) {

@@ -7,6 +7,7 @@
 #include "node/core/base/mesh_limits.h"
 #include "node/core/log/topic/topic_register.h"
 #include "node/core/replication/own_replica.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 namespace {
@@ -180,7 +181,7 @@ std::string MoveDriver::obstacle(Now now, const Partition& partition, const std:
     const auto& damage = partition.log->damage;
     if (progress != nullptr && !damage.empty() && damage.front().from <= progress->next() &&
         progress->next() < damage.front().to)
-        return "the records at offset " + std::to_string(progress->next().value) + " are damaged on the leader";
+        return formatted("the records at offset {} are damaged on the leader", progress->next().value);
     return {};
 }
 

@@ -6,6 +6,7 @@
 #include "node/core/base/health_kinds.h"
 #include "node/core/base/mesh_limits.h"
 #include "node/core/log/topic/placement.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 namespace {
@@ -13,7 +14,7 @@ namespace {
 // "7" or "7-9".
 std::string damaged_offsets(const ReplicaLog::Damage& damage) {
     const std::string first = std::to_string(damage.from.value);
-    return damage.to == damage.from + 1 ? first : first + "-" + std::to_string(damage.to.value - 1);
+    return damage.to == damage.from + 1 ? first : formatted("{}-{}", first, damage.to.value - 1);
 }
 
 }  // namespace
@@ -62,8 +63,7 @@ void DamageTracker::resign_if_damaged(Now now, Partition& partition) {
     ReplicaRole& role = *partition.role;
     ReplicaLog& log = *partition.log;
     if (!role.has_leader_role() || role.candidacy.is_proposing() || log.damage.empty()) return;
-    const bool needs_refill = std::ranges::any_of(log.damage, &ReplicaLog::Damage::needs_refill);
-    if (!needs_refill && can_repair()) return;
+    if (std::ranges::none_of(log.damage, &ReplicaLog::Damage::needs_refill)) return;
     // Only a log that still reports to the leader counts, because a silent one may have been replaced too.
     const LeaderReplicas& replicas = role.leader().replicas;
     const bool has_successor = std::ranges::any_of(replicas.chosen().isr, [&](const Replica& each) {
@@ -71,7 +71,7 @@ void DamageTracker::resign_if_damaged(Now now, Partition& partition) {
                !cluster_.is_gone(now, each.node);
     });
     if (!has_successor) return;
-    log.is_damaged = log.is_damaged || needs_refill;
+    log.is_damaged = true;
     transfer_.resign(now, partition);
 }
 
@@ -92,20 +92,19 @@ Status DamageTracker::on_damaged_fetch(Now now, Partition& partition, Offset off
         return retry("another replica may serve them soon: try again");
     }
     const Topic& topic = *catalogue_.find(partition.id.topic);
-    return {ErrorCode::damaged, "what follows can be read from offset " + std::to_string(known->to.value) + " on; " +
-                                    advice(topic, partition.id.partition, damaged_offsets(*known), options_.node_name)};
+    return {ErrorCode::damaged,
+            formatted("what follows can be read from offset {} on; {}", known->to.value,
+                      advice(topic, partition.id.partition, damaged_offsets(*known), options_.node_name))};
 }
 
 void DamageTracker::review(Now now, const Topic& topic, Partition& partition, std::string& label) {
     if (partition.log->damage.empty()) return;
-    // During an upgrade only a reader makes the leader resign. Otherwise two damaged replicas would pass the leadership
-    // back and forth for ever.
-    if (can_repair()) resign_if_damaged(now, partition);
+    resign_if_damaged(now, partition);
     for (ReplicaLog::Damage& each : partition.log->damage) {
         each.is_elsewhere = has_living_copy(now, partition.role->leader(), each);
         if (each.is_elsewhere) continue;
         const std::string place =
-            topic.description.name + "/" + std::to_string(partition.id.partition.value) + ":" + damaged_offsets(each);
+            formatted("{}/{}:{}", topic.description.name, partition.id.partition.value, damaged_offsets(each));
         if (label.size() + 1 + place.size() > gossip_limits::kMaxTextBytes) return;
         label += (label.empty() ? "" : ",") + place;
     }
@@ -144,10 +143,11 @@ std::string DamageTracker::advice(const Topic& topic, PartitionIndex partition, 
         const Member* replica = cluster_.member(name);
         if (replica == nullptr || !replica->is_living()) away += (away.empty() ? "" : ", ") + name;
     }
-    return "offsets " + std::string(offsets) + " are damaged on node " + std::string(leader) +
-           ", and no living replica has them. " + (away.empty() ? "" : "Start " + away + ", where they may be. ") +
-           "To give them up: sedge topic recover " + topic.description.name + " -p " + std::to_string(partition.value) +
-           " --damaged --accept-loss";
+    return formatted(
+        "offsets {} are damaged on node {}, and no living replica has them. {}To give them up: sedge topic recover {} "
+        "-p {} --damaged --accept-loss",
+        offsets, leader, away.empty() ? "" : "Start " + away + ", where they may be. ", topic.description.name,
+        partition.value);
 }
 
 }  // namespace sedge::node

@@ -38,7 +38,6 @@ class DamageTracker {
     void add_problems(std::vector<HealthProblem>& all) const;
 
   private:
-    bool can_repair() const { return cluster_.feature_level() >= kFeatureLevel2; }
     bool has_living_copy(Now now, const LeaderRole& leader, const ReplicaLog::Damage& damage) const;
     bool may_get_copy(Now now, const Partition& partition, const ReplicaLog::Damage& damage) const;
     void add_problem(const Member& leader, std::string_view place, std::vector<HealthProblem>& all) const;

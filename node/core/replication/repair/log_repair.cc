@@ -42,8 +42,7 @@ void LogRepair::on_damage(const PartitionId& partition) {
 }
 
 bool LogRepair::may_refill(const Partition& partition) {
-    // A leader of the first release cannot check its log, and a follower that is not refilled never catches up.
-    if (!node_.peers_are_upgraded() || partition.start >= partition.end) return true;
+    if (partition.start >= partition.end) return true;
     LeaderCheck& check = checks_[partition.id];
     if (check.epoch != partition.role->epoch() || check.log != partition.log->id) {
         check = {partition.role->epoch(), partition.log->id, {}, 0};
@@ -70,7 +69,7 @@ void LogRepair::on_tick(std::uint64_t now_ms) {
                partition->role->epoch() != each.second.epoch;
     });
     const auto may_begin = [this](const PartitionId& id) {
-        return jobs_.size() < repair_limits::kMaxJobs && !jobs_.contains(id) && node_.peers_are_upgraded();
+        return jobs_.size() < repair_limits::kMaxJobs && !jobs_.contains(id);
     };
     for (const PartitionId& id : damaged_)
         if (may_begin(id)) begin_copy(now_ms, *catalogue_.find(id));

@@ -1,4 +1,4 @@
-// The messages with which replicas repair each other, see log_repair.h. Feature level 2.
+// The messages with which replicas repair each other, see log_repair.h.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +13,7 @@ struct RepairRequest {
     enum class Kind : std::uint8_t {
         copy = 0,    // send the first batches of [from, to), all of which were written in `epoch`
         verify = 1,  // as the leader of `epoch`, read the first batches of [from, to) and send none
-        digest = 2,  // as a replica in `epoch`, read the first batches of [from, to) and send their digest; level 3
+        digest = 2,  // as a replica in `epoch`, read the first batches of [from, to) and send their digest
     };
     std::uint64_t ticket = 0;
     Kind kind = Kind::copy;

@@ -227,9 +227,8 @@ std::optional<ReplicaStream::Recipient> ReplicaStream::recipient_for(const Parti
     const LeaderReplicas& replicas = partition.role->leader().replicas;
     if (!partition.role->is_moving()) return Recipient{node, &progress};
     bool is_awaited = false;
-    replicas.for_each_in_sync([&](const Replica& each) {
-        is_awaited = is_awaited || each == Replica{node, progress.log()};
-    });
+    replicas.for_each_in_sync(
+        [&](const Replica& each) { is_awaited = is_awaited || each == Replica{node, progress.log()}; });
     if (is_awaited) return Recipient{node, &progress};
     const TopicDescription& topic = catalogue_.find(partition.id.topic)->description;
     const Standing standing =

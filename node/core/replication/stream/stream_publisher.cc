@@ -50,7 +50,6 @@ std::uint64_t StreamPublisher::next_tick_ms() const {
     return next_ms;
 }
 
-// A node of release 0.1 has no stream address, and would not understand an offer.
 std::uint64_t StreamPublisher::subscriber_nonce(NodeId node) const {
     const Member* member = peers_.member(node);
     if (!is_bound_ || member == nullptr || !member->is_living() || member->facts.stream_address.empty()) return 0;

@@ -6,6 +6,7 @@
 
 #include "node/core/log/compacted/compacted_log.h"
 #include "node/core/requests/offset_gaps.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 namespace {
@@ -37,15 +38,16 @@ Offset visible_end(const Partition& partition, std::optional<Isolation> isolatio
 }
 
 Status lost_records(Offset from, Offset end) {
-    return {ErrorCode::damaged, "the records from offset " + std::to_string(from.value) + " to " +
-                                    std::to_string(end.value - 1) +
-                                    " are lost: every replica that had them is gone, or a restored backup lacked them"};
+    return {ErrorCode::damaged, formatted("the records from offset {} to {} are lost: every replica that had them is "
+                                          "gone, or a restored backup lacked them",
+                                          from.value, end.value - 1)};
 }
 
 Status no_records_at(Offset from, Offset end) {
-    return {ErrorCode::damaged, "nothing is lost: the offsets from " + std::to_string(from.value) + " to " +
-                                    std::to_string(end.value - 1) +
-                                    " hold no records, because of transactions or compaction"};
+    return {
+        ErrorCode::damaged,
+        formatted("nothing is lost: the offsets from {} to {} hold no records, because of transactions or compaction",
+                  from.value, end.value - 1)};
 }
 
 FetchResponse describe_log(const PendingFetch& fetch, const Partition& partition) {

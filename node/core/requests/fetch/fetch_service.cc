@@ -9,6 +9,7 @@
 #include "node/core/log/filtering/batch_filter.h"
 #include "node/core/log/recent_cache.h"
 #include "node/core/replication/known_end.h"
+#include "schema/util/format.h"
 #include "schema/util/to_size.h"
 
 namespace sedge::node {
@@ -132,8 +133,8 @@ Partition* FetchService::check_range(const PendingFetch& fetch) {
     }
     if (fetch.offset >= partition->start && fetch.offset <= partition->end) return partition;
     Status status{ErrorCode::offset_out_of_range,
-                  "offset " + std::to_string(fetch.offset.value) + " is not in the partition: it begins at " +
-                      std::to_string(partition->start.value) + " and ends at " + std::to_string(partition->end.value)};
+                  formatted("offset {} is not in the partition: it begins at {} and ends at {}", fetch.offset.value,
+                            partition->start.value, partition->end.value)};
     if (!partition->is_replicated())
         reject(fetch, status, partition->start);
     else if (partition->is_leader())

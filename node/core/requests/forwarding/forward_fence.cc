@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "node/core/base/feature_level.h"
 #include "node/core/base/mesh_limits.h"
 
 namespace sedge::node {
@@ -22,11 +21,6 @@ std::size_t forwarded_bytes(const ForwardFence::Outgoing& request) {
 
 }  // namespace
 
-// A new mesh takes seconds to agree on its level, and a node may hear of it later than its peers.
-bool ForwardFence::is_active() const {
-    return cluster_.feature_level() >= kFeatureLevel3 || lowest_feature_level(cluster_.members()) >= kFeatureLevel3;
-}
-
 std::uint64_t ForwardFence::patience_ms() const {
     return cluster_.links().slowest_timeout_ms(mesh_limits::kForwardPatienceMs, RoundTrips::forwarded);
 }
@@ -40,7 +34,7 @@ bool ForwardFence::has_capacity(NodeId to) const {
 }
 
 void ForwardFence::send(Now now, NodeId to, Outgoing request) {
-    if (request.deadline == Deadline::none || !is_active()) return send_unfenced(to, std::move(request));
+    if (request.deadline == Deadline::none) return send_unfenced(to, std::move(request));
     Target& target = targets_[to];
     if (target.gossiped_nonce != gossiped_nonce(to)) target.clock.forget();
     if (!target.clock.is_fresh(now.monotonic_ms)) request_reading(now, to, target);

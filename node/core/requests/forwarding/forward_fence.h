@@ -1,7 +1,7 @@
 // Gives forwarded requests a deadline in their target's own clock, and rejects those that arrive here after theirs.
 //
 // A deadline names the target's incarnation and a time on its monotonic clock (peer_clock.h). Until that clock is
-// known, the requests for the target wait here, in their order. All of this needs feature level 3.
+// known, the requests for the target wait here, in their order.
 #pragma once
 
 #include <cstddef>
@@ -36,7 +36,6 @@ class ForwardFence {
 
     ForwardFence(PeerSender& peers, const Cluster& cluster) : peers_(peers), cluster_(cluster) {}
 
-    bool is_active() const;
     // How long a client waits for the response to a forwarded request.
     std::uint64_t patience_ms() const;
 

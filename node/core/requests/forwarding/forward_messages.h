@@ -17,7 +17,7 @@ struct PeerTime {
 };
 
 // PeerKind::forward_request. Without a deadline it is the ticket alone, as a number of log_entries.h. With one it is a
-// msgpack array, and needs feature level 3.
+// msgpack array.
 struct ForwardHeader {
     std::uint64_t ticket = 0;            // the response carries it back; 0: no response is wanted
     std::optional<PeerTime> deadline{};  // from then on the target rejects the request

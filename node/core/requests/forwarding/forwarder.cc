@@ -30,7 +30,7 @@ ForwardFence::Deadline deadline_for(const RequestStamp& stamp, const Request& re
         Overloaded{
             [&](const ProduceRequest& produce) {
                 if (produce.acks == Acks::none) return Deadline::none;
-                const bool may_be_late = stamp.expires_ms == 0 && is_idempotent_batch(request, frames);
+                const bool may_be_late = is_idempotent_batch(request, frames);
                 return may_be_late ? Deadline::patient : Deadline::soon;
             },
             // A stamp travels only with a deadline.
@@ -77,8 +77,6 @@ Result<std::uint64_t> Forwarder::forward(Now now, const ConnectionId& from, cons
     if (!has_capacity_for(1) || !fence_.has_capacity(hop.to) ||
         (is_long_poll && !accounts.shares().admits(demand, accounts.holder_of(from), held)))
         return Status{ErrorCode::busy, "too many requests wait for other nodes; try again"};
-    if (from.stamp.raises_epoch && !fence_.is_active())
-        return Status{ErrorCode::not_leader, "this node does not know yet that all nodes are upgraded; try again"};
     if (!hop.is_produce && !responder_.accounts().may_ask(from)) return unread_answers();
     if (is_long_poll && !responder_.accounts().begin_wait(from))
         return Status{ErrorCode::busy, "too many requests wait; wait for their answers first"};

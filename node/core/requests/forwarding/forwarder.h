@@ -2,7 +2,7 @@
 //
 // Each request that expects a response ends exactly once: with the response, at its deadline, or when its target dies.
 //
-// Invariant, from feature level 3 on: once this node has told a client to retry, the target cannot begin the client's
+// Invariant: once this node has told a client to retry, the target cannot begin the client's
 // request any more. The request carries a deadline in the target's clock (forward_fence.h), and this node reports
 // `timed_out` only after that deadline has passed. One exception keeps failovers short: an idempotent producer's batch
 // fails as soon as its target dies, because its sequence number makes a late copy and the retry one and the same.

@@ -7,6 +7,7 @@
 #include "node/core/requests/heartbeat_wait.h"
 #include "schema/codec/api.h"
 #include "schema/topics/partitioner.h"
+#include "schema/util/format.h"
 
 namespace sedge::node {
 namespace {
@@ -49,7 +50,7 @@ std::optional<RouteTarget> route_target(const RequestBody& body) {
 }
 
 std::string partition_text(const Topic& topic, PartitionIndex index) {
-    return "partition " + std::to_string(index.value) + " of topic '" + topic.description.name + "'";
+    return formatted("partition {} of topic '{}'", index.value, topic.description.name);
 }
 
 }  // namespace

@@ -299,8 +299,6 @@ void FetchManyService::on_leader_response(Gathering& gathering, RemoteParts& rem
     } else {
         status = std::get<ErrorResponse>(response).status;
     }
-    if (status.code == ErrorCode::unsupported_version)
-        status.message = "the partition's leader is too old for fetch_many; upgrade it, or use fetch in version 1";
     for (const Place place : remote.places) gathering.parts.set_error(place, status);
 }
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <string>
 
+#include "schema/util/format.h"
+
 namespace sedge::node {
 
 Result<std::vector<BatchPlace>> locate_batches(const std::vector<ProducePart>& parts, InboundMessage& message,
@@ -16,9 +18,10 @@ Result<std::vector<BatchPlace>> locate_batches(const std::vector<ProducePart>& p
     places.reserve(parts.size());
     for (const ProducePart& part : parts) {
         if (const std::size_t left = bytes_left_in_frame(); part.size == 0 || part.size > left) {
-            return Status{ErrorCode::bad_request, "part " + std::to_string(places.size()) + " has the size " +
-                                                      std::to_string(part.size) + ", and its frame has " +
-                                                      std::to_string(left) + " bytes left; a part is one whole batch"};
+            return Status{
+                ErrorCode::bad_request,
+                formatted("part {} has the size {}, and its frame has {} bytes left; a part is one whole batch",
+                          places.size(), part.size, left)};
         }
         places.push_back({frame, at, part.size});
         at += part.size;

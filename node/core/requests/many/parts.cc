@@ -3,11 +3,12 @@
 #include <string>
 #include <utility>
 
+#include "schema/util/format.h"
+
 namespace sedge::node {
 
 Status too_many_parts() {
-    return {ErrorCode::bad_request,
-            "a request names at most " + std::to_string(limits::kMaxPartsPerRequest) + " partitions"};
+    return {ErrorCode::bad_request, formatted("a request names at most {} partitions", limits::kMaxPartsPerRequest)};
 }
 
 ResponseBody decode_part(ByteView header, const RequestBody& request) {

@@ -8,6 +8,7 @@
 #include "schema/batch/batch_assembly.h"
 #include "schema/keys/key_order.h"
 #include "schema/topics/partitioner.h"
+#include "schema/util/format.h"
 #include "schema/util/printable.h"
 
 namespace sedge::node {
@@ -84,7 +85,7 @@ Status check_client_records(ClientBatch& batch, ByteView bytes, const Topic& top
                 "max_timestamp_ms must be the highest time of the batch's records, " + std::to_string(latest_ms)};
     if (largest_bytes > kMaxKafkaRecordBytes)
         return {ErrorCode::record_too_large,
-                "a record in Kafka's encoding can hold at most " + std::to_string(kMaxKafkaRecordBytes) + " bytes"};
+                formatted("a record in Kafka's encoding can hold at most {} bytes", kMaxKafkaRecordBytes)};
     if (batch.stray_key && refuses_strays)
         return stray_key_refused(topic, *batch.stray_key, partition, header.has_kafka_records);
     return topic.description.config.compacts && !is_restored && lacks_key ? needs_key(topic) : Status{};
@@ -114,8 +115,8 @@ Result<ClientBatch> check_client_batch(ByteView bytes, const Topic& topic, const
 
 Status check_sparse_end(Offset base, const BatchHeader& header) {
     if (header.records == header.count || (base <= kMaxSkippedTo && base + header.count <= kMaxSkippedTo)) return {};
-    return {ErrorCode::bad_request, "a batch with offsets that hold no record must end at offset " +
-                                        std::to_string(kMaxSkippedTo.value) + " at most"};
+    return {ErrorCode::bad_request,
+            formatted("a batch with offsets that hold no record must end at offset {} at most", kMaxSkippedTo.value)};
 }
 
 PartitionHistory counts_to_check(const TopicDescription& topic) {
@@ -128,11 +129,11 @@ bool refuses_stray_keys(const TopicConfig& config) { return config.compacts && c
 
 Status stray_key_refused(const Topic& topic, ByteView key, PartitionIndex partition, bool is_from_kafka) {
     const PartitionIndex own = partition_of_key(key, topic.description.partitions);
-    return {is_from_kafka ? ErrorCode::invalid_record : ErrorCode::bad_request,
-            "topic '" + topic.description.name + "' has partitions_fixed=true, and the key '" +
-                printable(excerpt(as_text(key))) + "' belongs into partition " + std::to_string(own.value) + ", not " +
-                std::to_string(partition.value) + "; " +
-                (is_from_kafka ? "librdkafka needs partitioner=murmur2_random" : "let the key choose the partition")};
+    return {
+        is_from_kafka ? ErrorCode::invalid_record : ErrorCode::bad_request,
+        formatted("topic '{}' has partitions_fixed=true, and the key '{}' belongs into partition {}, not {}; {}",
+                  topic.description.name, printable(excerpt(as_text(key))), own.value, partition.value,
+                  is_from_kafka ? "librdkafka needs partitioner=murmur2_random" : "let the key choose the partition")};
 }
 
 Buffer with_header(const BatchHeader& header, ByteView batch) {
@@ -147,9 +148,8 @@ Buffer with_append_time(BatchHeader header, ByteView batch, std::uint64_t time_m
 }
 
 Status too_large_for_topic(const Topic& topic) {
-    return {ErrorCode::record_too_large, "topic '" + topic.description.name + "' takes batches of at most " +
-                                             std::to_string(topic.description.config.max_batch_bytes) +
-                                             " bytes, header included"};
+    return {ErrorCode::record_too_large, formatted("topic '{}' takes batches of at most {} bytes, header included",
+                                                   topic.description.name, topic.description.config.max_batch_bytes)};
 }
 
 Status needs_key(const Topic& topic) {

@@ -13,6 +13,7 @@
 #include "node/core/topics/internal_topics.h"
 #include "schema/keys/key_order.h"
 #include "schema/msgpack.h"
+#include "schema/util/format.h"
 #include "schema/util/quantity.h"
 
 namespace sedge::node {
@@ -39,13 +40,12 @@ Status too_large_for_segment(const BrokerOptions& options) {
 }
 
 Status ends_elsewhere(const Partition& partition, Offset expected) {
-    return {ErrorCode::offset_out_of_range, "the partition ends at offset " + std::to_string(partition.end.value) +
-                                                ", not at " + std::to_string(expected.value) + "; nothing was stored"};
+    return {ErrorCode::offset_out_of_range, formatted("the partition ends at offset {}, not at {}; nothing was stored",
+                                                      partition.end.value, expected.value)};
 }
 
 std::string cursor_text(const OriginCursor& cursor) {
-    return "offset " + std::to_string(cursor.next.value) + " of epoch " + std::to_string(cursor.last_epoch.value) +
-           " with " + std::to_string(cursor.missed) + " missed";
+    return formatted("offset {} of epoch {} with {} missed", cursor.next.value, cursor.last_epoch.value, cursor.missed);
 }
 
 Status cursor_differs(const OriginCursor& cursor, const OriginCursor& expected) {
@@ -249,9 +249,6 @@ Status ProduceService::produce_batch(const Call& call, Topic& topic, InboundMess
     if (!batch.ok()) return batch.status();
     const BatchHeader& header = batch->header;
     const bool is_copy = batch->extension.step.has_value();
-    if (header.version != 1) {
-        if (Status status = check_feature_level("store batches of version 2"); !status.ok()) return status;
-    }
     Partition& partition = partition_for(call, topic);
     if (lingers(call, topic, partition, bytes, !is_copy && !header.is_transactional)) return {};
     if (Status status = replicas_.admit(call.now, topic, partition, call.request.acks); !status.ok()) return status;
@@ -289,8 +286,7 @@ Status ProduceService::produce_batch(const Call& call, Topic& topic, InboundMess
     if (!amended.ok()) return amended.status();
     std::optional<Buffer>& changed = *amended;
     if (is_copy && !call.request.at_offset) {
-        if (auto rest =
-                without_received_keys(partition, changed ? ByteView(*changed) : bytes, cursor_user(call.from.stamp)))
+        if (auto rest = without_received_keys(partition, changed ? ByteView(*changed) : bytes, call.from.stamp))
             changed = std::move(rest);
     }
     if (topic.description.config.stamps_time && !call.request.at_offset && !is_copy)
@@ -334,7 +330,7 @@ Result<std::optional<Buffer>> ProduceService::amend(const Call& call, const Topi
     const ProduceRequest& request = call.request;
     const bool is_copy = batch.extension.step.has_value();
     std::optional<Buffer> changed;
-    if (is_copy) changed = with_cursor_owner(batch, bytes, cursor_user(call.from.stamp), request.at_offset.has_value());
+    if (is_copy) changed = with_cursor_owner(batch, bytes, call.from.stamp, request.at_offset.has_value());
     if (!changed && batch.has_wrong_max_timestamp) changed = with_header(batch.header, bytes);
     // A pull and a restore bring the records of others.
     const bool is_relayed = (is_copy || request.at_offset) && may_name_other_writers(request.writer);
@@ -349,7 +345,7 @@ std::optional<Status> ProduceService::compare_cursor(const Call& call, const Top
     const CursorStep& step = *batch.extension.step;
     const OriginTable::Position* position = partition.origins == nullptr ? nullptr : partition.origins->find(step);
     const OriginCursor cursor = position == nullptr ? OriginCursor{} : position->cursor;
-    const RequestStamp sender = cursor_user(call.from.stamp);
+    const RequestStamp& sender = call.from.stamp;
     if (Status status = check_cursor_owner(partition, step, sender); !status.ok()) return status;
     if (call.request.at_offset) {
         // A backup may lack batches, and a restore may split one, so any `from` will do. A cursor that went back would
@@ -380,11 +376,6 @@ std::optional<Status> ProduceService::compare_cursor(const Call& call, const Top
     return status.ok() ? std::nullopt : std::optional(std::move(status));
 }
 
-RequestStamp ProduceService::cursor_user(RequestStamp sender) const {
-    if (cluster_.feature_level() < kFeatureLevel3) sender.user = 0;
-    return sender;
-}
-
 // A replaced leader may report an older cursor. That cursor is committed too, and a batch that continues from it is
 // still compared with the true one.
 Result<const Partition*> ProduceService::committed_log(std::string_view topic, PartitionIndex index) const {
@@ -413,7 +404,7 @@ Result<OriginHistoryResponse> ProduceService::origin_history(const RequestStamp&
                                                              const OriginHistoryRequest& request) const {
     const auto log = committed_log(request.topic, request.partition);
     if (!log.ok()) return log.status();
-    OriginHistoryResponse history = history_for(**log, request, cursor_user(sender));
+    OriginHistoryResponse history = history_for(**log, request, sender);
     history.term = history_term(**log, appender_.append_epoch(**log));
     return history;
 }
@@ -426,14 +417,6 @@ Status ProduceService::produce_with_time(const Call& call, Topic& topic, Partiti
     if (!appended.ok()) return appended.status();
     acknowledge(call, topic, partition, appended->base_offset, appended->end_offset(), false, call.now.wall_ms);
     return {};
-}
-
-Status ProduceService::check_feature_level(std::string_view what) const {
-    if (cluster_.feature_level() >= kFeatureLevel2) return {};
-    if (lowest_feature_level(cluster_.members()) >= kFeatureLevel2)
-        return {ErrorCode::busy, "the mesh is about to raise its feature level; try again"};
-    return {ErrorCode::invalid_config,
-            "a node of the mesh is too old to " + std::string(what) + "; upgrade all nodes first"};
 }
 
 void ProduceService::on_skip_offsets(Now now, const ConnectionId& from, std::uint64_t correlation_id,
@@ -451,7 +434,6 @@ Status ProduceService::skip(const Call& call, const SkipOffsetsRequest& request)
     if (is_internal_topic(request.topic)) return internal_topic_error();
     Partition* partition = topic->partition(request.partition);
     if (partition == nullptr) return no_partition(topic->description.name, topic->partitions.size());
-    if (Status status = check_feature_level("skip offsets"); !status.ok()) return status;
     if (Status status = replicas_.admit(call.now, *topic, *partition, Acks::all); !status.ok()) return status;
     // A repeated request finds the end at `to`. Its response waits as long as the first one's.
     const bool is_repeated = partition->end == request.to;

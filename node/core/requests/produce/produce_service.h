@@ -86,14 +86,10 @@ class ProduceService final : public Part, public TopicListener {
     // nullopt if the copied batch is to be appended. Otherwise the request is answered, unless this returns an error.
     std::optional<Status> compare_cursor(const Call& call, const Topic& topic, Partition& partition,
                                          const ClientBatch& batch, ByteView bytes);
-    // The sender as far as cursors have owners, which needs feature level 3.
-    RequestStamp cursor_user(RequestStamp sender) const;
     // The partition, once its leader knows what is committed.
     Result<const Partition*> committed_log(std::string_view topic, PartitionIndex index) const;
     Status skip(const Call& call, const SkipOffsetsRequest& request);
     Status produce_with_time(const Call& call, Topic& topic, Partition& partition, ByteView checked_batch);
-    // `what` completes "too old to".
-    Status check_feature_level(std::string_view what) const;
     // For an error that rests on the state of the log, about which a replaced leader would be wrong.
     Status reject_by_log(const Call& call, Partition& partition, Status status);
     // Acknowledges the records in [base, end).

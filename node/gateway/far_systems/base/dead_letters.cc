@@ -71,8 +71,7 @@ void DeadLetters::send(const std::shared_ptr<Job>& job) {
     ProduceRequest request;
     request.topic = context_.link.remote.dead_letter;
     request.partition = PartitionIndex{};
-    calls_.start(
-        request, [this, job](const Reply& reply) { on_reply(job, reply); }, job->bundles[job->next].batch);
+    calls_.start(request, [this, job](const Reply& reply) { on_reply(job, reply); }, job->bundles[job->next].batch);
 }
 
 void DeadLetters::on_reply(const std::shared_ptr<Job>& job, const Reply& reply) {

@@ -4,15 +4,16 @@
 #include <cassert>
 #include <string>
 
+#include "schema/util/format.h"
+
 namespace sedge::gateway::link {
 namespace {
 
 Status stall_at(const FarPiece& piece, Offset offset, const Status& cause) {
     return {cause.code,
-            "the record at offset " + std::to_string(offset.value) + " of partition " +
-                std::to_string(piece.step.partition.value) + " of '" + std::string(piece.step.topic) +
-                "' cannot pass: " + cause.message +
-                (cause.code == kTakesNoRecord ? "" : "; to go on without it, give the link --dead-letter TOPIC")};
+            formatted("the record at offset {} of partition {} of '{}' cannot pass: {}{}", offset.value,
+                      piece.step.partition.value, piece.step.topic, cause.message,
+                      cause.code == kTakesNoRecord ? "" : "; to go on without it, give the link --dead-letter TOPIC")};
 }
 
 }  // namespace

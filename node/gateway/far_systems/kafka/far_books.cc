@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "node/gateway/far_systems/kafka/kafka_producer.h"
+#include "schema/util/format.h"
 
 namespace sedge::gateway::link {
 namespace {
@@ -21,8 +22,7 @@ bool is_ahead(const CursorBook& book, const CursorBook& other) {
 }  // namespace
 
 std::string far_group_of(const LinkDefinition& link, std::string_view mesh_id, std::uint64_t source) {
-    return (link.remote.client_id.empty() ? "sedge" : link.remote.client_id) + "." + std::string(mesh_id) + "." +
-           std::to_string(source);
+    return formatted("{}.{}.{}", link.remote.client_id.empty() ? "sedge" : link.remote.client_id, mesh_id, source);
 }
 
 PlaceMarks FarBooks::place_of(const std::string& target) const {

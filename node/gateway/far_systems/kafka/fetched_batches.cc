@@ -8,6 +8,7 @@
 #include "node/gateway/far_systems/kafka/kafka_parcel.h"
 #include "node/gateway/kafka/codec/batches.h"
 #include "node/gateway/link/far_system.h"
+#include "schema/util/format.h"
 #include "schema/util/utf8.h"
 
 namespace sedge::gateway::link {
@@ -77,8 +78,8 @@ Result<Buffer> native_batches_of(const kafka::KafkaFields& partition, Offset fro
         auto read = kafka::read_fetched_batch(rest);
         const auto failure = [&](const Status& status) {
             if (!out.empty()) return Result<Buffer>(std::move(out));
-            return Result<Buffer>(Status{status.code, "Kafka's batch at offset " + std::to_string(next.value) +
-                                                          " cannot be read: " + status.message});
+            return Result<Buffer>(Status{
+                status.code, formatted("Kafka's batch at offset {} cannot be read: {}", next.value, status.message)});
         };
         if (!read.ok()) return failure(read.status());
         if (!read->has_value()) break;

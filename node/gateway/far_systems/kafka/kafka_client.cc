@@ -5,6 +5,7 @@
 
 #include "schema/batch/crc32c.h"
 #include "schema/remote/remote_rules.h"
+#include "schema/util/format.h"
 
 namespace sedge::gateway::link {
 namespace {
@@ -16,8 +17,7 @@ constexpr std::uint64_t kFirstErrandPauseMs = 10, kLongestErrandPauseMs = 250;
 std::string endpoint_in(const KafkaFields& broker) {
     const std::string host(broker.text("host"));
     const bool needs_brackets = host.find(':') != std::string::npos && !host.starts_with('[');
-    const std::string endpoint =
-        (needs_brackets ? "[" + host + "]" : host) + ":" + std::to_string(broker.number("port"));
+    const std::string endpoint = formatted("{}:{}", needs_brackets ? "[" + host + "]" : host, broker.number("port"));
     return is_link_endpoint(endpoint) ? endpoint : "";
 }
 
@@ -49,7 +49,7 @@ bool is_about_coordinator(KafkaError error) {
 
 Status far_status(KafkaError error, const std::string& subject) {
     using enum KafkaError;
-    const std::string number = " (Kafka's error " + std::to_string(static_cast<int>(error)) + ")";
+    const std::string number = formatted(" (Kafka's error {})", static_cast<int>(error));
     switch (error) {
         case none: return {};
         case unknown_topic_or_partition:
@@ -122,8 +122,9 @@ void KafkaClient::start(BrokerId broker, BrokerCall call, Lane lane) {
 
 void KafkaClient::call_at(const std::string& endpoint, Lane lane, BrokerCall call) {
     if (connections_.size() >= kMaxFarConnections && !connections_.contains({endpoint, lane})) {
-        failure_ = LinkStall{"too_many_brokers", "a link has at most " + std::to_string(kMaxFarConnections) +
-                                                     " connections to Kafka; split its topics"};
+        failure_ =
+            LinkStall{"too_many_brokers",
+                      formatted("a link has at most {} connections to Kafka; split its topics", kMaxFarConnections)};
         return;
     }
     Connection& connection = connections_.try_emplace({endpoint, lane}, access_, endpoint, losses_).first->second;

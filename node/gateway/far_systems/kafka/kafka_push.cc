@@ -6,6 +6,7 @@
 
 #include "node/gateway/session/batch_queue.h"
 #include "schema/remote/remote_profiles.h"
+#include "schema/util/format.h"
 
 namespace sedge::gateway::link {
 namespace {
@@ -141,7 +142,7 @@ void KafkaPush::on_produce(std::uint64_t correlation_id, const ProduceRequest& r
     const auto screen = [&profile](const RecordView& record, const BatchExtension& /*way*/) {
         if (BatchQueue::packed_bytes(record) <= profile.max_message_bytes - kRequestFramingBytes) return Status{};
         return Status{ErrorCode::record_too_large,
-                      "the service takes requests of " + std::to_string(profile.max_message_bytes) + " bytes"};
+                      formatted("the service takes requests of {} bytes", profile.max_message_bytes)};
     };
     // The cluster may have come back with an empty target. This piece would then stay before the records that refill
     // it, or its cursor would pass for theirs.

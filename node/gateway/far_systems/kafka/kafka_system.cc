@@ -11,8 +11,7 @@ namespace {
 // Stands for the cluster where a mesh's id would. A mesh's own Kafka port keeps its id, so the link can tell it.
 std::string far_id_of(const std::string& cluster_id, const std::string& own_mesh) {
     std::string id = cluster_id == own_mesh ? own_mesh : ("kafka-" + cluster_id).substr(0, limits::kMaxMeshIdBytes);
-    std::ranges::replace_if(
-        id, [](char each) { return each <= ' ' || each > '~' || each == '/'; }, '_');
+    std::ranges::replace_if(id, [](char each) { return each <= ' ' || each > '~' || each == '/'; }, '_');
     return id;
 }
 

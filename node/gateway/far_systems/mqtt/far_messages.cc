@@ -6,6 +6,7 @@
 #include "node/gateway/mqtt/base/clock_stamp.h"
 #include "schema/mqtt/topic_names.h"
 #include "schema/remote/remote_rules.h"
+#include "schema/util/format.h"
 #include "schema/util/printable.h"
 
 namespace sedge::gateway::link {
@@ -14,18 +15,15 @@ namespace {
 constexpr std::string_view kZmqFrameHeader = "zmq.frame";
 
 void append_url_escaped(std::string_view text, std::string& out) {
-    constexpr std::string_view kPlain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~",
-                               kDigits = "0123456789ABCDEF";
+    constexpr std::string_view kPlain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~";
     for (const char each : text) {
         const auto byte = static_cast<unsigned char>(each);
-        out += kPlain.find(each) != std::string_view::npos ? std::string(1, each)
-                                                           : std::string{'%', kDigits[byte / 16], kDigits[byte % 16]};
+        out += kPlain.find(each) != std::string_view::npos ? std::string(1, each) : formatted("%{:02X}", byte);
     }
 }
 
 Status too_large_message(std::size_t bytes, std::size_t most) {
-    return {ErrorCode::record_too_large,
-            "its message has " + std::to_string(bytes) + " bytes, and the broker takes " + std::to_string(most)};
+    return {ErrorCode::record_too_large, formatted("its message has {} bytes, and the broker takes {}", bytes, most)};
 }
 
 // MQTT has no place for these, and they are no part of the message.
@@ -127,9 +125,9 @@ Status FarMessages::check(const RecordView& record, const BatchExtension& way, c
     };
     if (const auto problem = mqtt::topic_name_problem(topic_)) return invalid(std::string(*problem));
     if (topic_.size() > profile_.max_topic_bytes)
-        return invalid("the service allows " + std::to_string(profile_.max_topic_bytes) + " bytes");
+        return invalid(formatted("the service allows {} bytes", profile_.max_topic_bytes));
     if (static_cast<std::size_t>(std::ranges::count(topic_, '/')) >= profile_.max_topic_levels)
-        return invalid("the service allows " + std::to_string(profile_.max_topic_levels) + " levels");
+        return invalid(formatted("the service allows {} levels", profile_.max_topic_levels));
     if (Status status = check_headers(record, terms_.version, *publish); !status.ok()) return status;
     const std::size_t bytes = mqtt::encoded_size(terms_.version, *publish);
     if (bytes > terms_.max_packet_bytes) return too_large_message(bytes, terms_.max_packet_bytes);

@@ -1,5 +1,6 @@
 #include "node/gateway/far_systems/mqtt/mqtt_push.h"
 #include "node/gateway/mqtt/base/message.h"
+#include "schema/util/format.h"
 
 #include <algorithm>
 #include <string>
@@ -176,10 +177,10 @@ void MqttPush::on_puback(const mqtt::Puback& puback) {
             memory_.refusals.suspect(message.piece->place_of(message.offset), message.offset);
             queue_.fail(message.piece->source,
                         {puback.reason == not_authorized ? ErrorCode::not_authorized : ErrorCode::busy,
-                         "the record at offset " + std::to_string(message.offset.value) + " has to wait: " + cause +
-                             (puback.reason == not_authorized
-                                  ? "; let the link publish to '" + message.topic + "', or leave that out with --key"
-                                  : "")});
+                         formatted("the record at offset {} has to wait: {}{}", message.offset.value, cause,
+                                   puback.reason == not_authorized ? "; let the link publish to '" + message.topic +
+                                                                         "', or leave that out with --key"
+                                                                   : "")});
         }
     }
     for (; !in_flight_.empty() && in_flight_.front().is_acknowledged; in_flight_.pop_front(), ++first_number_) {
@@ -235,13 +236,14 @@ void MqttPush::on_hang_up(const std::string& cause) {
 Status MqttPush::blame(const Message& message, const std::string& cause) {
     const bool may_be_too_large = memory_.largest_accepted_bytes > 0 && message.bytes > memory_.largest_accepted_bytes;
     if (!may_be_too_large && memory_.blamed.size() == kMostBlamedInARow) {
-        return {kTakesNoRecord, "the broker hangs up at every message (" + cause +
-                                    "); check what it permits this client, whether it takes " +
-                                    std::to_string(message.bytes) + " bytes, and whether it needs a --remote-profile"};
+        return {kTakesNoRecord, formatted("the broker hangs up at every message ({}); check what it permits this "
+                                          "client, whether it takes {} bytes, and whether it needs a --remote-profile",
+                                          cause, message.bytes)};
     }
     if (!may_be_too_large) memory_.blamed.insert(message.piece->place_of(message.offset));
-    return {ErrorCode::invalid_record, "the broker hangs up at its message of " + std::to_string(message.bytes) +
-                                           " bytes, which may be too large or not permitted (" + cause + ")"};
+    return {ErrorCode::invalid_record,
+            formatted("the broker hangs up at its message of {} bytes, which may be too large or not permitted ({})",
+                      message.bytes, cause)};
 }
 
 }  // namespace sedge::gateway::link

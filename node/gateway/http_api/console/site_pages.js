@@ -134,7 +134,7 @@ export function sitePage(session, name) {
       html("div", {}, site.state === "silent" && silenceCard(site)),
       factList(facts(site)),
       html("p", { class: "hint" }, site.state === "heard"
-        ? "This site runs an older release, which sends no reports."
+        ? "This site has sent no report yet."
         : "This mesh has all that the site pushes from before “complete until”."),
       isAdmin(session) && html("div", { class: "controls" }, actionButton("expect", "Expect this site"), actionButton("forget", "Forget")));
   }

@@ -44,10 +44,9 @@ KafkaError commit_error(const KafkaCall& call, const Status& status) {
                                                            : group_error(status);
 }
 
-// A coordinator of release 0.2 would show the epoch to native consumers.
-Epoch committed_leader_epoch(const KafkaCall& call, const PartitionEntry& entry) {
+Epoch committed_leader_epoch(const PartitionEntry& entry) {
     const std::int64_t epoch = entry.fields.number("leader_epoch");
-    if (epoch < 0 || !call.environment().is_mesh_upgraded()) return {};
+    if (epoch < 0) return {};
     return {static_cast<std::uint32_t>(epoch) | kKafkaEpochBit};
 }
 
@@ -71,7 +70,7 @@ void commit_entries(KafkaCall& call, PartitionEntries& entries) {
         const std::int64_t number = entry.fields.number("offset");
         const Offset offset = number < 0 ? kNoCommittedOffset : Offset{static_cast<std::uint64_t>(number)};
         offsets.push_back(
-            {entry.topic, entry.partition, offset, committed_leader_epoch(call, entry), entry.fields.text("metadata")});
+            {entry.topic, entry.partition, offset, committed_leader_epoch(entry), entry.fields.text("metadata")});
     }
     if (offsets.empty()) return respond_with_errors(call, entries);
     send_commit(call, commit_request(call, std::move(offsets)), [&call, &entries](const Reply& reply) {
@@ -160,9 +159,8 @@ void fetch_group_offsets(KafkaCall& call, FetchedGroup& group, bool requires_sta
 // A request must not multiply a commit's metadata by repeating its partition.
 void drop_repeated_entries(PartitionEntries& entries) {
     std::set<NamedPartition> seen;
-    std::erase_if(entries, [&seen](const PartitionEntry& entry) {
-        return !seen.insert({entry.topic, entry.partition}).second;
-    });
+    std::erase_if(entries,
+                  [&seen](const PartitionEntry& entry) { return !seen.insert({entry.topic, entry.partition}).second; });
 }
 
 }  // namespace

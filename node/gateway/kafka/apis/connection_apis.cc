@@ -37,12 +37,10 @@ Buffer feature_ranges(std::span<const KafkaFeature> features, bool is_finalized)
 
 }  // namespace
 
-// A client that has seen a feature relies on it at every node, for good.
 void serve_api_versions(KafkaCall& call) {
-    call.respond([&call](KafkaWriter& out) {
+    call.respond([](KafkaWriter& out) {
         write_api_versions(out, KafkaError::none);
-        if (!call.environment().is_mesh_upgraded()) return;
-        const auto features = std::span(kKafkaFeatures).first(call.environment().has_consumer_protocol() ? 2 : 1);
+        const auto features = std::span(kKafkaFeatures);
         Buffer epoch;
         append_be(epoch, sizeof(std::int64_t), std::ssize(features));
         out.tagged(kSupportedFeaturesTag, feature_ranges(features, false));

@@ -11,6 +11,7 @@
 #include "node/gateway/kafka/codec/batches.h"
 #include "node/gateway/kafka/kafka_limits.h"
 #include "schema/topics/partitioner.h"
+#include "schema/util/format.h"
 
 namespace sedge::gateway::kafka {
 namespace {
@@ -21,8 +22,7 @@ void fail_batch(KafkaCall& call, PartitionEntry& entry, KafkaError error, std::s
     entry.error = error;
     entry.message = std::move(message);
     const auto report = [&](KafkaRefusal reason) {
-        call.environment().on_refusal(
-            reason, std::string(entry.topic) + "/" + std::to_string(entry.index()) + ": " + entry.message);
+        call.environment().on_refusal(reason, formatted("{}/{}: {}", entry.topic, entry.index(), entry.message));
     };
     switch (error) {
         case KafkaError::unsupported_for_message_format: return report(KafkaRefusal::old_message_format);
@@ -80,8 +80,7 @@ class ProduceCall {
             parts_.push_back({&entry, place, std::move(batch)});
         }
         transactional_.prepare([this, all = std::move(streams)]() mutable {
-            order_.enqueue(
-                std::move(all), [this] { send(); }, call_.now_ms());
+            order_.enqueue(std::move(all), [this] { send(); }, call_.now_ms());
         });
     }
 
@@ -105,8 +104,7 @@ class ProduceCall {
             body = joined_batches(std::move(body), std::move(part.batch.bytes), entries_);
         }
         if (sent_.empty()) return respond();
-        transactional_.send(
-            request, [this](const Reply& reply) { on_reply(reply); }, std::move(body));
+        transactional_.send(request, [this](const Reply& reply) { on_reply(reply); }, std::move(body));
     }
 
     bool may_leave(Part& part) {
@@ -167,8 +165,7 @@ class ProduceCall {
         out.error(entry.error);
         out.number("offset", entry.offset);
         out.number("append_time", entry.timestamp);
-        // From a leader of release 0.2. Without a start offset, Java repeats the batch instead of beginning a new
-        // epoch.
+        // Without a start offset, Java repeats the batch instead of beginning a new epoch.
         if (entry.error == KafkaError::unknown_producer_id) out.number("start", 0);
         if (const auto faults = faults_.find(&entry - entries_.data()); faults != faults_.end()) {
             out.array("record_errors", faults->second, [](KafkaWriter& item, const RecordFault& fault) {

@@ -8,6 +8,7 @@
 #include "node/gateway/kafka/apis/offsets_topic.h"
 #include "node/gateway/kafka/apis/topic_lookup.h"
 #include "node/gateway/kafka/apis/topic_settings.h"
+#include "schema/util/format.h"
 
 namespace sedge::gateway::kafka {
 namespace {
@@ -28,8 +29,8 @@ bool refuses_assignments(AdminEntry& entry) {
 
 bool refuses_partitions(AdminEntry& entry, std::int64_t count, std::size_t least) {
     if (std::cmp_greater_equal(count, least) && count <= limits::kMaxPartitionsPerTopic) return false;
-    entry.fail(KafkaError::invalid_partitions, "the topic can have " + std::to_string(least) + " to " +
-                                                   std::to_string(limits::kMaxPartitionsPerTopic) + " partitions");
+    entry.fail(KafkaError::invalid_partitions,
+               formatted("the topic can have {} to {} partitions", least, limits::kMaxPartitionsPerTopic));
     return true;
 }
 
@@ -50,7 +51,7 @@ void create_topic(KafkaCall& call, AdminEntry& entry, bool only_validates) {
     const std::int64_t replicas = entry.fields.number("replicas");
     if (replicas != kBrokerDefault && (replicas < 1 || replicas > limits::kMaxReplicas)) {
         return entry.fail(KafkaError::invalid_replication_factor,
-                          "a topic can have 1 to " + std::to_string(limits::kMaxReplicas) + " replicas");
+                          formatted("a topic can have 1 to {} replicas", limits::kMaxReplicas));
     }
     for (const KafkaFields& config : entry.fields.items("configs")) {
         const auto value = config.is_null("value") ? std::nullopt : std::optional(config.text("value"));

@@ -74,9 +74,8 @@ void read_producer(ByteView batch, BatchHeader& header) {
     header.base_sequence = static_cast<std::uint32_t>(header_field(batch, kBaseSequence));
 }
 
-// Some clients leave the highest timestamp unset or wrong. A leader corrects it, but one of release 0.2 refuses the
-// batch. Compressed records are unpacked for that only if the header cannot be right. The leader reports malformed
-// records.
+// Some clients leave the highest timestamp unset or wrong. Compressed records are unpacked for that only if the header
+// cannot be right. The leader reports malformed records.
 void repair_max_timestamp(BatchHeader& header, ByteView body) {
     const auto claimed = static_cast<std::int64_t>(header.max_timestamp_ms);
     Buffer unpacked;

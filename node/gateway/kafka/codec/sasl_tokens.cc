@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "schema/text/base64.h"
 #include "schema/text/json_record.h"
 #include "schema/util/quantity.h"
 

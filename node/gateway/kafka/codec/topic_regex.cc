@@ -6,6 +6,7 @@
 
 #include "node/gateway/kafka/kafka_limits.h"
 #include "schema/topics/topic_pattern.h"
+#include "schema/util/format.h"
 #include "schema/util/printable.h"
 
 namespace sedge::gateway::kafka {
@@ -112,7 +113,7 @@ class RegexExpander {
 
     void add(RegexChoices& all, const RegexChoices& more) {
         if (all.size() + more.size() > kafka_limits::kMaxRegexPatterns)
-            fail("has more than " + std::to_string(kafka_limits::kMaxRegexPatterns) + " alternatives");
+            fail(formatted("has more than {} alternatives", kafka_limits::kMaxRegexPatterns));
         else
             all.insert(all.end(), more.begin(), more.end());
     }

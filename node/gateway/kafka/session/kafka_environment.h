@@ -82,10 +82,6 @@ class KafkaEnvironment {
     // Of the user who has logged in. Empty for a client that may do everything.
     virtual std::string_view user_name() { return {}; }
     virtual std::uint64_t random_number() = 0;
-    // True once every node has feature level 3, and so any coordinator knows what a RequestStamp says.
-    virtual bool is_mesh_upgraded() = 0;
-    // True once every node has feature level 4.
-    virtual bool has_consumer_protocol() = 0;
     virtual void on_request() = 0;
     virtual void on_refusal(KafkaRefusal reason, std::string_view detail) = 0;
     // A consumer is moved over records that are damaged or lost.

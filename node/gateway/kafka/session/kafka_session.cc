@@ -8,6 +8,7 @@
 #include "node/gateway/kafka/apis/handlers.h"
 #include "node/gateway/kafka/codec/big_endian.h"
 #include "node/gateway/kafka/kafka_limits.h"
+#include "schema/util/format.h"
 
 namespace sedge::gateway::kafka {
 namespace {
@@ -134,8 +135,7 @@ bool KafkaSession::check_next_size() {
     if (size >> 16 == kTlsHandshakePrefix) {
         refuse(KafkaRefusal::tls_at_plain_port, "the client began TLS; give sedged --tls-cert and --tls-key");
     } else {
-        refuse(KafkaRefusal::too_large,
-               "a request of " + std::to_string(size) + " bytes; the limit is " + std::to_string(most));
+        refuse(KafkaRefusal::too_large, formatted("a request of {} bytes; the limit is {}", size, most));
     }
     return false;
 }
@@ -160,9 +160,9 @@ void KafkaSession::begin_request(Buffer frame, std::uint64_t now_ms) {
     const KafkaApi* const api = find_api(header->key);
     if (api == nullptr) {
         return refuse(KafkaRefusal::unknown_api,
-                      "API key " + std::to_string(header->key) + feature_of_api(header->key) + " is not served");
+                      formatted("API key {}{} is not served", header->key, feature_of_api(header->key)));
     }
-    const auto name = [&] { return std::string(api->name) + " version " + std::to_string(header->version); };
+    const auto name = [&] { return formatted("{} version {}", api->name, header->version); };
     if (header->version < api->min_version || header->version > api->max_version) {
         // Newer clients open with their own newest version, and expect to learn the range in the format of version 0.
         if (api->key != ApiKey::api_versions) return refuse(KafkaRefusal::unsupported_version, name());

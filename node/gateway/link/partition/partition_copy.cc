@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "node/gateway/session/fetching.h"
+#include "schema/util/format.h"
 #include "schema/util/to_size.h"
 
 namespace sedge::gateway::link {
@@ -62,7 +63,6 @@ void PartitionCopy::start_over() {
     pieces_in_flight_ = 0;
     pair_->growth.release(index_);
     search_.reset();
-    ancestors_history_.reset();
     source_audit_.cancel();
     target_epochs_.forget();
     drop_batches();
@@ -83,13 +83,6 @@ bool PartitionCopy::needs_audit(Moment& moment) const {
 }
 
 RequestBody PartitionCopy::cursor_request() const {
-    // Such a receiver lists a restored topic's ancestors only if asked for their mesh.
-    if (route_.receiver.is_release_0_2 || asks_old_receiver_) {
-        const bool asks_ancestor = !pair_->source_ancestors.empty() && !ancestors_history_;
-        return OriginCursorsRequest{pair_->target, index_,
-                                    asks_ancestor ? pair_->source_ancestors.front().mesh_id : route_.source.mesh_id,
-                                    asks_ancestor ? std::string_view() : pair_->source};
-    }
     OriginHistoryRequest request{pair_->target, index_, {name().tag()}};
     for (const TopicAncestor& each : pair_->source_ancestors) request.sources.push_back(source_tag(each.id, index_));
     request.sources.insert(request.sources.end(), rejected_origins_.begin(), rejected_origins_.end());
@@ -98,18 +91,8 @@ RequestBody PartitionCopy::cursor_request() const {
 
 void PartitionCopy::on_cursor(const Reply& reply) {
     is_asking_ = false;
-    const bool was_old = route_.receiver.is_release_0_2 || asks_old_receiver_;
-    if (const ErrorResponse* error = reply.error()) {
-        asks_old_receiver_ = !was_old && error->status.code == ErrorCode::unknown_api;
-        return asks_old_receiver_ ? void() : on_receiver_error(reply.now_ms, error->status);
-    }
-    ReceiverHistory fresh = was_old ? ReceiverHistory(std::get<OriginCursorsResponse>(reply.body))
-                                    : ReceiverHistory(std::get<OriginHistoryResponse>(reply.body));
-    if (was_old && !pair_->source_ancestors.empty() && !ancestors_history_) {
-        ancestors_history_ = std::move(fresh);
-        return;
-    }
-    asks_old_receiver_ = false;
+    if (const ErrorResponse* error = reply.error()) return on_receiver_error(reply.now_ms, error->status);
+    ReceiverHistory fresh(std::get<OriginHistoryResponse>(reply.body));
     fresh.keep_own(route_, pair_->source_id, pair_->source_ancestors);
     // The floor may rest on the history too.
     if (fresh.term() != history_.term() && (relies_on_history_ || floor_ > position_.next)) is_located_ = false;
@@ -144,7 +127,7 @@ void PartitionCopy::on_receiver_error(std::uint64_t now_ms, const Status& error)
 // --- Finding the position ---
 
 void PartitionCopy::locate(std::uint64_t now_ms) {
-    const auto inherited = ancestors_history_.value_or(history_).inherited_end(pair_->source_ancestors, index_);
+    const auto inherited = history_.inherited_end(pair_->source_ancestors, index_);
     floor_ = inherited.value_or(Offset{});
     for (const TopicAncestor& each : pair_->target_ancestors) {
         if (each.id == pair_->source_id && each.mesh_id == route_.source.mesh_id)
@@ -154,9 +137,7 @@ void PartitionCopy::locate(std::uint64_t now_ms) {
     std::vector<EpochEnd> known = history_.epochs_of(name().tag());
     if (known.empty()) return locate_without_cursor(now_ms);
     using Knowledge = HistorySearch::Knowledge;
-    const Knowledge knowledge = route_.source.is_release_0_2      ? Knowledge::last_epoch
-                                : history_.is_whole(name().tag()) ? Knowledge::whole
-                                                                  : Knowledge::partial;
+    const Knowledge knowledge = history_.is_whole(name().tag()) ? Knowledge::whole : Knowledge::partial;
     const auto search = [this, known, knowledge] {
         search_.emplace(known, knowledge);
         searched_epoch_ = source_audit_.in_generation(leader_epoch_);
@@ -247,9 +228,9 @@ void PartitionCopy::on_searched(std::uint64_t now_ms, const HistorySearch::Found
         }
         lose_position();
         return reading_.on_stall(now_ms, "source_rewound",
-                                 "partition " + std::to_string(index_.value) + " of '" + pair_->source +
-                                     "' is older than its copy, as if its machine was resumed from a snapshot; restart "
-                                     "the node that leads it");
+                                 formatted("partition {} of '{}' is older than its copy, as if its machine was resumed "
+                                           "from a snapshot; restart the node that leads it",
+                                           index_.value, pair_->source));
     }
     const CursorHistory* last = found.basis == Basis::unseen ? history_.cursor_before(name().tag(), position) : nullptr;
     if (found.basis == Basis::none || found.basis == Basis::unseen)
@@ -260,10 +241,6 @@ void PartitionCopy::on_searched(std::uint64_t now_ms, const HistorySearch::Found
     located_ms_ = now_ms;
     // The step tells the receiver that the cursor of this history's former mesh id has ended.
     must_step_ = found.basis == Basis::shared && !history_.has_cursor_of(name());
-    if (route_.source.is_release_0_2) {
-        if (!track_.id()) attach(pair_->source_id);
-        return;
-    }
     const bool keeps_unsent = route_.link.keep_until_sent && !route_.is_pull();
     if (found.basis != Basis::guessed && (found.basis != Basis::unseen || last != nullptr || keeps_unsent)) return;
     ++missed_;  // or more, or none
@@ -432,17 +409,6 @@ bool PartitionCopy::confirm_gap(std::uint64_t now_ms) {
 
 // A power cut with durability=os, an unclean election or an older disk gives offsets that were read to other records.
 bool PartitionCopy::continues_position(std::uint64_t now_ms, const BatchHeader& first) {
-    const OriginCursor& head = track_.head();
-    const bool is_rewound =
-        first.epoch < head.last_epoch || (first.epoch == head.last_epoch && position_.next < head.next);
-    if (route_.source.is_release_0_2 && is_rewound && first.records != 0) {
-        start_over();  // the target may have been deleted
-        reading_.on_stall(now_ms, "source_rewound",
-                          "partition " + std::to_string(index_.value) + " of '" + pair_->source +
-                              "' is older than its copy, as if its disk was put back; the link continues if the far "
-                              "mesh is upgraded, the source topic is created anew, or the target is deleted");
-        return false;
-    }
     if (first.epoch < position_.last_epoch && first.records != 0) {
         reading_.on_error(now_ms, route_.source.side, {ErrorCode::not_leader, "the partition's log has changed"});
         lose_position();
@@ -467,8 +433,7 @@ void PartitionCopy::on_records(std::uint64_t now_ms, const BatchRun& run, Buffer
         gap_ms_ = now_ms;
     }
     // A restore may have taken the empty topic since it was described.
-    if (beginning_.was_empty() && description_wanted_ == 0 && !history_.has_cursor_of(name()) &&
-        !route_.source.is_release_0_2)
+    if (beginning_.was_empty() && description_wanted_ == 0 && !history_.has_cursor_of(name()))
         description_wanted_ = pair_->description_wanted = pair_->descriptions_asked + 1;
     if (pair_->is_source_compacted && !has_caught_up_ && run.hole && run.end > gap_floor_)
         deletes_.on_hole(std::max(*run.hole, gap_floor_));

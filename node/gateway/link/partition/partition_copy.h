@@ -157,9 +157,7 @@ class PartitionCopy {
     Trouble reading_, writing_;
 
     ReceiverHistory history_;
-    std::optional<ReceiverHistory> ancestors_history_;  // only of a receiver of release 0.2
-    bool asks_old_receiver_ = false;                    // the partition's leader has not known origin_history
-    std::vector<std::uint64_t> rejected_origins_;       // the receiver may have their records from elsewhere
+    std::vector<std::uint64_t> rejected_origins_;  // the receiver may have their records from elsewhere
     CursorTrack track_;
     bool is_partial_ = false;             // that cursor
     std::vector<std::string> permitted_;  // the keys that the source has let the link read last, if not all

@@ -43,8 +43,7 @@ bool PartitionCopy::owes_step(Moment& moment) const {
     if (must_step_ && position_.next >= floor_) return true;
     if (is_behind() && !is_gathering(need())) return false;
     // A new cursor tells the receiver that this mesh may have lost writes, so it repeats its winners (winners.h).
-    const auto settles = [](const MeshEnd& end) { return !end.is_release_0_2 && end.side != Side::system; };
-    if (pair_->is_source_compacted && !track_.id() && settles(route_.source) && settles(route_.receiver)) return true;
+    if (pair_->is_source_compacted && !track_.id() && remote_kind_of(route_.link) == RemoteKind::sedge) return true;
     // The link is about to hang up, and then forgets its position in Kafka.
     if (is_gathering(need()) && has_long_rounds(route_.link, route_.tuning) &&
         skipped_ >= (route_.source.side == Side::system ? 1 : kMinSkippedForStep))
@@ -83,7 +82,7 @@ std::optional<Piece> PartitionCopy::take_piece(std::uint64_t now_ms, std::uint64
             floor = std::max(*floor, piece->header.base_offset + 1);
             must_step_ = true;  // or the next refusal would lead back to this record
         }
-        verdict = judge_piece(*piece, *pair_, history_, route_.source.is_release_0_2 ? 0 : name().tag(),
+        verdict = judge_piece(*piece, *pair_, history_, name().tag(),
                               inherited_range(pair_->source_ancestors, index_, piece->header.base_offset), *floor);
         if (verdict.until < piece->next) piece = cut(verdict.until);
     }
@@ -135,8 +134,7 @@ std::optional<Piece> PartitionCopy::take_piece(std::uint64_t now_ms, std::uint64
 std::optional<Offset> PartitionCopy::find_floor(const BatchPiece& piece) {
     const Offset base = piece.header.base_offset;
     Offset floor = floor_;
-    if (route_.receiver.side == Side::system || route_.receiver.is_release_0_2 || route_.source.is_release_0_2)
-        return floor;
+    if (route_.receiver.side == Side::system) return floor;
     const CopiedRange here{name().tag(), piece.header.epoch, base};
     for (const CopiedRange& each :
          {here, inherited_range(pair_->source_ancestors, index_, base), piece.extension.range_at_origin(1)}) {
@@ -170,7 +168,7 @@ Piece PartitionCopy::seal(const BatchPiece& cut_records, bool may_leave_gaps) {
     else
         extension = extension_of_copy(is_first_copy ? BatchExtension{} : cut_records.extension, header.base_offset,
                                       header.base_offset, step);
-    if (extension.origin && is_first_copy && !route_.source.is_release_0_2) {
+    if (extension.origin && is_first_copy) {
         // A restored record keeps its name, since another copy of its mesh may send it too.
         const CopiedRange inherited = inherited_range(pair_->source_ancestors, index_, header.base_offset);
         extension.origin->source = inherited.source != 0 ? inherited.source : name().tag();

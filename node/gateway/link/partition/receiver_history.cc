@@ -42,11 +42,6 @@ Offset shared_end(const std::vector<EpochEnd>& log, const std::vector<EpochEnd>&
 
 }  // namespace
 
-ReceiverHistory::ReceiverHistory(const OriginCursorsResponse& response) : keeps_past_(false) {
-    for (const OriginInfo& each : response.origins)
-        response_.cursors.push_back({each.mesh_id, each.topic_id, each.partition, each.cursor, each.gap_ms});
-}
-
 // A receiver that reports no cursor as partial takes each for whole, and would refuse the records below it.
 void ReceiverHistory::keep_own(const LinkRoute& route, const TopicId& source, const TopicAncestors& ancestors) {
     std::erase_if(response_.cursors, [&](const CursorHistory& each) {
@@ -141,7 +136,7 @@ const CursorHistory* ReceiverHistory::cursor_before(std::uint64_t source, const 
 }
 
 TopicId ReceiverHistory::id_for_fork(const SourceName& source, const ReadPosition& fork, Epoch epoch) const {
-    const auto can_move = [&](const CursorHistory& each) { return keeps_past_ && each.cursor.last_epoch < epoch; };
+    const auto can_move = [&](const CursorHistory& each) { return each.cursor.last_epoch < epoch; };
     for (const CursorHistory& each : response_.cursors) {
         const bool has_fork = each.cursor.last_epoch == fork.last_epoch ||
                               std::ranges::count(each.past, fork.last_epoch, &EpochEnd::epoch) != 0;

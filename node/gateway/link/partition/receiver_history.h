@@ -25,8 +25,6 @@ class ReceiverHistory {
   public:
     ReceiverHistory() = default;
     explicit ReceiverHistory(OriginHistoryResponse response) : response_(std::move(response)) {}
-    // Of a receiver of release 0.2, whose cursors have no past.
-    explicit ReceiverHistory(const OriginCursorsResponse& response);
 
     // Forgets the partial cursors that may have passed records which the link wants: those of the other direction, and
     // those of a clone with other filters.
@@ -60,7 +58,6 @@ class ReceiverHistory {
 
   private:
     OriginHistoryResponse response_;
-    bool keeps_past_ = true;
 };
 
 }  // namespace sedge::gateway::link

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "node/gateway/link/trouble.h"
+#include "schema/util/format.h"
 #include "schema/util/to_size.h"
 
 namespace sedge::gateway::link {
@@ -17,11 +18,11 @@ Result<BatchPiece> cut_for_target(ByteView batches, Offset from, CutRules rules,
         piece = cut_piece(batches, from, rules);
     }
     if (!piece.ok() || kBatchHeaderBytes + piece->body.size() <= target.pair.max_batch_bytes) return piece;
-    return Status{ErrorCode::record_too_large,
-                  "the record at offset " + std::to_string(piece->header.base_offset.value) + " of partition " +
-                      std::to_string(target.partition.value) + " needs " +
-                      std::to_string(kBatchHeaderBytes + piece->body.size()) + " bytes; raise max_batch_bytes of '" +
-                      target.pair.target + "' in " + name_of(target.route.receiver.side)};
+    return Status{
+        ErrorCode::record_too_large,
+        formatted("the record at offset {} of partition {} needs {} bytes; raise max_batch_bytes of '{}' in {}",
+                  piece->header.base_offset.value, target.partition.value, kBatchHeaderBytes + piece->body.size(),
+                  target.pair.target, name_of(target.route.receiver.side))};
 }
 
 }  // namespace sedge::gateway::link

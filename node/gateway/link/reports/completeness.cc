@@ -18,7 +18,7 @@ void Completeness::take_mark(std::uint64_t now_ms) {
 
 // The marks of a long outage stay evenly spread. The first two tell until when, and since when.
 void Completeness::thin_out() {
-    const auto span_ms = [](auto mark) { return (mark + 1)->at_ms - (mark - 1)->at_ms; };
+    const auto span_ms = [](const auto& mark) { return (mark + 1)->at_ms - (mark - 1)->at_ms; };
     auto densest = marks_.begin() + 2;
     for (auto each = densest; each + 1 != marks_.end(); ++each) {
         if (span_ms(each) < span_ms(densest)) densest = each;

@@ -137,13 +137,12 @@ ReportSiteRequest SiteReporter::request_for(std::uint64_t now_ms, const Group& g
     return request;
 }
 
-// A report that has failed waits for its next turn. A mesh of an older release gets no more on this connection.
+// A report that has failed waits for its next turn.
 void SiteReporter::on_reply(const Reply& reply) {
     const auto* response = std::get_if<ReportSiteResponse>(&reply.body);
     owes_report_ = response != nullptr && !clock_;
     if (owes_report_) look_ms_ = 0;
     if (response != nullptr) clock_ = {response->now_ms, reply.now_ms};
-    if (reply.status().code == ErrorCode::unknown_api) is_connected_ = false;
 }
 
 }  // namespace sedge::gateway::link

@@ -52,10 +52,9 @@ void ValueChecks::conclude(std::uint64_t now_ms, const LinkTuning& tuning, const
     Topic& topic = topics_[running_topic_];
     topic.difference = running_->difference();
     running_.reset();
-    // The far mesh runs an earlier release, the topic is too large, or retention deletes its values.
+    // The topic is too large, or retention deletes its values.
     const ErrorCode code = outcome.code;
-    const bool lasts =
-        code == ErrorCode::unknown_api || code == ErrorCode::search_incomplete || code == ErrorCode::invalid_config;
+    const bool lasts = code == ErrorCode::search_incomplete || code == ErrorCode::invalid_config;
     if (lasts) topic.difference = {};
     if (!outcome.ok() && !lasts) topic.is_compared = false;
     const std::uint64_t rest_ms = topic.difference.text.empty() ? kRestPerComparison * (now_ms - started_ms_) : 0;

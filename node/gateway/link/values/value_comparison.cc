@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "schema/util/format.h"
 #include "schema/util/printable.h"
 
 namespace sedge::gateway::link {
@@ -68,11 +69,12 @@ void ValueComparison::compare_lists() {
     difference_ = {0, "the two sides of '" + topic_ + "' have different last values"};
     if (!digests.empty()) {
         const auto& [key, pair] = *digests.begin();
-        difference_.text += std::string(local_.more || far_.more ? " for at least " : " for ") +
-                            std::to_string(digests.size()) + " key(s), such as '" + printable(excerpt(key)) + "'" +
-                            (pair.first == 0    ? ", which this mesh lacks"
-                             : pair.second == 0 ? ", which the far mesh lacks"
-                                                : "");
+        difference_.text +=
+            formatted("{}{} key(s), such as '{}'{}", local_.more || far_.more ? " for at least " : " for ",
+                      digests.size(), printable(excerpt(key)),
+                      pair.first == 0    ? ", which this mesh lacks"
+                      : pair.second == 0 ? ", which the far mesh lacks"
+                                         : "");
     }
     difference_.text +=
         ". The link repairs what it can prove. If this stays, run `sedge kv put` or `sedge kv delete` for the key at a "

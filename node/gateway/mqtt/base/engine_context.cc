@@ -46,7 +46,7 @@ void TaskQueue::wake_waiting() { wake_all(waiting_, &EngineTask::is_waiting_); }
 
 void TaskQueue::wake_yielded() { wake_all(yielded_, &EngineTask::has_yielded_); }
 
-void TaskQueue::wake_all(std::vector<TaskNumber>& list, bool EngineTask::*is_listed) {
+void TaskQueue::wake_all(std::vector<TaskNumber>& list, bool EngineTask::* is_listed) {
     for (const TaskNumber number : std::exchange(list, {})) {
         const auto found = tasks_.find(number);
         if (found == tasks_.end()) continue;

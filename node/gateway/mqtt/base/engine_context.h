@@ -70,7 +70,7 @@ class TaskQueue {
 
   private:
     friend class EngineTask;
-    void wake_all(std::vector<TaskNumber>& list, bool EngineTask::*is_listed);
+    void wake_all(std::vector<TaskNumber>& list, bool EngineTask::* is_listed);
 
     std::unordered_map<TaskNumber, EngineTask*> tasks_;
     std::vector<TaskNumber> ready_;
@@ -103,9 +103,7 @@ class EngineContext {
     MessageAges ages{*this};
     LingerRound linger;  // one for all topics, so that a record and its retained copy leave together
     bool is_stopping = false;
-    bool is_alone = false;  // in its mesh
-    // All nodes of the mesh read the records that release 0.3 has added to the sessions' topic.
-    bool is_mesh_upgraded = false;
+    bool is_alone = false;            // in its mesh
     bool is_storing_down = false;     // some queue of publishes is
     bool has_sent_batch = false;      // of publishes, in this poll; a write that leaves now shares its sync
     std::uint64_t topic_changes = 0;  // rises whenever the node learns something new about a topic
@@ -117,8 +115,6 @@ class EngineContext {
     // with it, so no such batch lies behind that end.
     std::uint64_t seal_position = 0;
     RequestStamp seal() const { return {.fence = {.needs = seal_position}}; }
-
-    bool are_writes_fenced() const { return environment.are_writes_fenced(); }
 
     // Call it at each entry into the engine, which includes the handlers of responses.
     void read_clock() { now_ = environment.now(); }

@@ -60,8 +60,6 @@ inline constexpr std::uint64_t kConnectTimeoutMs = 10'000;    // until CONNECT
 inline constexpr std::uint64_t kAcceptTimeoutMs = 30'000;     // from CONNECT until CONNACK
 inline constexpr std::uint64_t kOldWillPatienceMs = 5'000;    // then CONNACK no longer waits for a will's topic
 inline constexpr std::uint64_t kSubscribeTimeoutMs = 15'000;  // until SUBACK
-// Only below feature level 4: a leader takes a batch only so long after it was sent, and a takeover waits as long.
-inline constexpr std::uint64_t kUnfencedMs = 1'000;
 // New publishes wait so long for a move to new rules or partitions, and then go on in the old way until it succeeds.
 inline constexpr std::uint64_t kMovePauseMs = 2'500;
 // A change of leader takes less. Then QoS 0 reaches the node's subscribers without being stored first.

@@ -433,18 +433,14 @@ void MeshView::on_nodes(const std::vector<NodeInfo>& nodes) {
     members_.clear();
     possible_writers_.clear();
     stopped_.clear();
-    context_.is_mesh_upgraded = true;
     Routes::Names writers, unheard;
     for (const NodeInfo& node : nodes) {
-        // Release 0.2 does not tell whether it has an MQTT port.
-        const bool may_be_02 = node.version.empty() || node.version.starts_with("sedge 0.2.");
-        if (may_be_02) context_.is_mesh_upgraded = false;
         if (std::ranges::any_of(node.labels, [](const auto& label) { return label.first == kMqttLabel; }))
             writers.insert(node.name);
         if (node.version.empty()) unheard.insert(node.name);
         members_.insert(node.name);
         removed_.erase(node.name);
-        const bool may_write = writers.contains(node.name) || may_be_02;
+        const bool may_write = writers.contains(node.name) || node.version.empty();
         if (may_write) possible_writers_.insert(node.name);
         if (node.state == "left" || !may_write) stopped_.insert(node.name);
         if (node.state != "alive" && node.state != "suspect") continue;
@@ -455,8 +451,7 @@ void MeshView::on_nodes(const std::vector<NodeInfo>& nodes) {
     context_.is_alone = is_only_member();
     // A node that was replaced is listed beside its successor.
     std::erase_if(stopped_, [&](const std::string& node) { return is_alive(node) && writers.contains(node); });
-    routes_.set_writers(std::move(writers), std::move(unheard), context_.options.node_name,
-                        context_.are_writes_fenced());
+    routes_.set_writers(std::move(writers), std::move(unheard), context_.options.node_name);
 }
 
 }  // namespace sedge::gateway::mqtt

@@ -4,6 +4,7 @@
 
 #include "node/gateway/mqtt/base/clock_stamp.h"
 #include "node/gateway/mqtt/base/engine_context.h"
+#include "schema/util/format.h"
 #include "schema/util/printable.h"
 
 namespace sedge::gateway::mqtt {
@@ -68,7 +69,7 @@ std::string MessageAges::due_reading() const {
     if (!is_reading_due_) return {};
     std::map<std::uint64_t, std::string> others;
     for (const auto& [incarnation, each] : readings_) {
-        others[each.number] = "/" + std::to_string(incarnation) + "/" + std::to_string(count_on(each));
+        others[each.number] = formatted("/{}/{}", incarnation, count_on(each));
         if (others.size() > kMaxPassedOnReadings) others.erase(others.begin());
     }
     std::string text = reading(0);

@@ -36,12 +36,11 @@ void Routes::set_rules(Rules rules) {
     if (std::exchange(rules_, std::move(rules)) != rules_) rebuild();
 }
 
-void Routes::set_writers(Names nodes, Names unheard, std::string_view own, bool are_fenced) {
+void Routes::set_writers(Names nodes, Names unheard, std::string_view own) {
     own_node_ = own;
-    if (nodes == listening_ && unheard == unheard_ && are_fenced == are_fenced_) return;
+    if (nodes == listening_ && unheard == unheard_) return;
     writers_ = listening_ = std::move(nodes);
     unheard_ = std::move(unheard);
-    are_fenced_ = are_fenced;
     if (!seams_.empty()) rebuild();
 }
 
@@ -93,7 +92,7 @@ void Routes::rebuild() {
     for (const std::string& node : writers_) {
         const StoredSeam* last = last_seam_of(node);
         if (last != nullptr) add(in_use_, last->seam.rules);
-        if (last == nullptr && node != own_node_ && (listed_.empty() || !are_fenced_)) add(in_use_, Rules());
+        if (last == nullptr && node != own_node_ && listed_.empty()) add(in_use_, Rules());
     }
     others_ = in_use_;
     for (const StoredSeam& each : seams_) {

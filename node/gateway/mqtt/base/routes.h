@@ -50,8 +50,8 @@ class Routes {
 
     void set_rules(Rules rules);
     // The members with an MQTT port, living or not, and those whose ports are unknown, which count if they have a seam.
-    // `own` is this node. Unless `are_fenced`, a node without seams may be an older one, which has no rules.
-    void set_writers(Names nodes, Names unheard, std::string_view own, bool are_fenced);
+    // `own` is this node.
+    void set_writers(Names nodes, Names unheard, std::string_view own);
     void set_listed_writers(Names writers);
     void on_record(const SessionKey& key, std::optional<ByteView> value);
     void expire(const std::function<bool(const Seam&)>& is_too_old);
@@ -76,7 +76,6 @@ class Routes {
     std::string own_node_;
     std::vector<Rules> others_;
     std::vector<Rules> in_use_;  // by some writer
-    bool are_fenced_ = false;
     std::uint64_t version_ = 1;
 };
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "node/gateway/mqtt/base/engine_limits.h"
+#include "schema/util/format.h"
 #include "schema/util/utf8.h"
 
 namespace sedge::gateway::mqtt {
@@ -14,10 +15,9 @@ constexpr int kMaxClaimAttempts = 3;
 constexpr std::uint64_t kGatheredPublishesMs = 500;
 
 std::string assigned_client_id(EngineContext& context) {
-    constexpr std::string_view kDigits = "0123456789abcdef";
-    std::string id = "sedge";
-    for (int digit = 0; digit < 18; ++digit) id += kDigits[static_cast<std::size_t>(context.random_number() % 16)];
-    return id;  // 23 letters and digits, which every server accepts
+    const std::uint64_t first = context.random_number();
+    return formatted("sedge{:016x}{:02x}", first,
+                     context.random_number() % 256);  // 23 letters and digits, which every server accepts
 }
 
 Buffer packed_will(const Will& will, SessionCore& core) {
@@ -195,19 +195,6 @@ SessionClaim::Outcome SessionClaim::acquire() {
     return Outcome::pending;
 }
 
-// An older node neither enforces fences nor names one. That holds for a node that seems dead too, since gossip may not
-// have heard that it is back.
-bool SessionClaim::awaits_unfenced_batches(const SessionHeader& holder) {
-    EngineContext& context = core_.context();
-    MeshView& mesh = core_.services.mesh;
-    const bool is_own = holder.node == context.options.node_name && holder.incarnation == context.incarnation();
-    if (context.are_writes_fenced() || holder.kind != SessionHeader::Kind::connected || is_own ||
-        !mesh.has_living_peers())
-        return false;
-    if (!settled_ms_) settled_ms_ = context.now_ms();
-    return context.now_ms() < *settled_ms_ + kUnfencedMs;
-}
-
 // The holder sends what it has gathered for `linger` as soon as it reads the claim. The floors would refuse that.
 bool SessionClaim::awaits_gathered_publishes(const SessionHeader& holder) {
     EngineContext& context = core_.context();
@@ -230,7 +217,6 @@ SessionClaim::Outcome SessionClaim::confirm() {
     const Access access = access_to(row->header());
     if (access == Access::pending) return Outcome::pending;
     if (access == Access::denied) return deny();
-    if (awaits_unfenced_batches(row->header())) return Outcome::pending;
     inherited_ = table.state(id_);
     if (inherited_ && inherited_->former_node.empty()) inherited_->former_node = row->header().node;
     if (inherited_ && inherited_->terms.is_connected)

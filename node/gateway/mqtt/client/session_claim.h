@@ -54,7 +54,6 @@ class SessionClaim {
 
     Outcome acquire();
     Outcome confirm();
-    bool awaits_unfenced_batches(const SessionHeader& holder);
     bool awaits_gathered_publishes(const SessionHeader& holder);
     Access access_to(const SessionHeader& holder);
     Access access_by_user_id();

@@ -2,6 +2,7 @@
 
 #include "node/gateway/mqtt/base/engine_limits.h"
 #include "node/gateway/mqtt/feed/feed_reader.h"
+#include "schema/util/format.h"
 
 namespace sedge::gateway::mqtt {
 namespace {
@@ -68,10 +69,10 @@ bool LocalRelay::has_overtaken(const MqttMessage& message, const RecordPlace& pl
     if (found == timestamps_.end() || message.record.timestamp_ms > found->second) return false;
     const bool may_be_unmarked = queued_.size() >= kMaxRelayedMarks && message.relayed_at;
     if (!may_be_unmarked && !queued_.contains(relay_mark_of(message.record))) {
-        context_.report_gap("subscribers skip the message of QoS 0 at " + place.feed->name() + "/" +
-                            std::to_string(place.partition) + "@" + std::to_string(place.offset) +
-                            ", because a newer one of '" + std::string(excerpt(message.topic)) +
-                            "' has reached them during an outage");
+        context_.report_gap(
+            formatted("subscribers skip the message of QoS 0 at {}/{}@{}, because a newer one of '{}' has reached them "
+                      "during an outage",
+                      place.feed->name(), place.partition, place.offset, excerpt(message.topic)));
     }
     return true;
 }

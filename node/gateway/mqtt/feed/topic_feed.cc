@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "node/gateway/mqtt/base/engine_limits.h"
+#include "schema/util/format.h"
 
 namespace sedge::gateway::mqtt {
 namespace {
@@ -190,9 +191,9 @@ RecordChunk TopicFeed::release(Partition& partition, std::unique_ptr<Held> held)
             "subscribers skip records of the topic '" + name() + "' whose MQTT topic a rule maps to another topic");
     }
     if (!chunk.is_gap() || chunk.end() <= own_start(partition.index)) return chunk;
-    const std::string cause = "subscribers skip the offsets " + std::to_string(chunk.begin()) + " to " +
-                              std::to_string(chunk.end() - 1) + " of " + name() + "/" +
-                              std::to_string(partition.index) + ", which have expired or are lost";
+    const std::string cause =
+        formatted("subscribers skip the offsets {} to {} of {}/{}, which have expired or are lost", chunk.begin(),
+                  chunk.end() - 1, name(), partition.index);
     // The partition's leader has listed what an absent client has lost. The rest was for others.
     if (resumed_.contains({partition.index, chunk.begin()})) {
         context_.environment.on_problem(MqttProblem::skipped_records, 0, cause);

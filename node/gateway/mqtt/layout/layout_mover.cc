@@ -96,8 +96,7 @@ void LayoutMover::begin() {
     attempt_ = std::make_unique<Attempt>();
     RequestStamp stamp;
     stamp.asks_voters = true;
-    rules_call_.start(
-        ListMqttRulesRequest{}, [this](const Reply& reply) { on_rules(reply); }, {}, stamp);
+    rules_call_.start(ListMqttRulesRequest{}, [this](const Reply& reply) { on_rules(reply); }, {}, stamp);
 }
 
 void LayoutMover::on_rules(const Reply& reply) {

@@ -6,12 +6,6 @@
 #include "schema/mqtt/mqtt_rule.h"
 
 namespace sedge::gateway::mqtt {
-namespace {
-
-// A mesh whose nodes all enforce fences takes some seconds to agree on that.
-constexpr std::uint64_t kFeatureLevelLagMs = 10'000;
-
-}  // namespace
 
 std::string_view Placement::writer() const {
     const std::string& node = context_.options.node_name;
@@ -20,7 +14,7 @@ std::string_view Placement::writer() const {
     return is_plain ? kPlainWriters : std::string_view(node);
 }
 
-// A node of release 0.3 is not listed, and stores its own seams.
+// In a mesh from before the layouts, only its seams tell the rules of a node.
 Routes::Rules Placement::rules_of(std::string_view node) const {
     if (layout_.writers.contains(node)) return layout_.rules_of(node);
     if (const Routes::StoredSeam* last = mesh_.routes().last_seam_of(node)) return last->seam.rules;
@@ -62,10 +56,6 @@ void Placement::adopt() {
 
 void Placement::poll() {
     read_layout();
-    if (unfenced_report_ms_ != kNeverMs && context_.is_due(unfenced_report_ms_)) {
-        unfenced_report_ms_ = kNeverMs;
-        if (!context_.are_writes_fenced()) ++context_.counters.unfenced_moves;
-    }
     const Routes::Rules* wanted = mesh_.wanted_rules();
     if (wanted == nullptr && !has_rules_) return;
     const Inputs inputs{layout_.version, mesh_.routes().version(), mesh_.version(), is_known_};
@@ -83,15 +73,10 @@ void Placement::read_layout() {
     const LogTail& tail = table_.tail();
     is_known_ = tail.is_loaded() || mesh_.sessions_topic().seen_id_tag() == 0U;
     if (tail.position() != tail.confirmed_position()) return;
-    const bool is_first_reading = read_to_ == 0;
     read_to_ = tail.confirmed_position();
     const Layout& newest = table_.layouts().layout();
     if (newest.version == layout_.version) return;
     assert(newest.version > layout_.version);
-    const bool has_moved =
-        newest.has_moved_records && (newest.rules != layout_.rules || newest.widths != layout_.widths);
-    if (has_moved && !is_first_reading && !context_.are_writes_fenced())
-        unfenced_report_ms_ = std::min(unfenced_report_ms_, context_.now_ms() + kFeatureLevelLagMs);
     layout_ = newest;
     Routes::Names writers;
     for (const auto& [name, rules] : layout_.writers) writers.insert(name);

@@ -78,7 +78,6 @@ class Placement {
     Routes::Rules target_;
     std::optional<Inputs> reviewed_;
     std::uint64_t read_to_ = 0;
-    std::uint64_t unfenced_report_ms_ = kNeverMs;
     std::uint64_t target_version_ = 1;
     bool has_rules_ = false, is_known_ = false;
     bool is_writer_ = false;  // the log says how this node writes

@@ -6,6 +6,7 @@
 #include "node/gateway/session/fetching.h"
 #include "schema/mqtt/topic_names.h"
 #include "schema/mqtt/topic_tags.h"
+#include "schema/util/format.h"
 
 namespace sedge::gateway::mqtt {
 namespace {
@@ -116,7 +117,7 @@ void RetainedLog::poll(bool follows_end) {
     if (check_ && check_->is_done) on_checked();
     if (held_ && may_release()) release();
     const std::optional<LogPoint> goal = review_goals();
-    const bool needs_end = counts_from_ == RetainedCheckpoint::kOnlyCopies && parts_.context.are_writes_fenced();
+    const bool needs_end = counts_from_ == RetainedCheckpoint::kOnlyCopies;
     if ((goal || needs_end) && is_waiting_long_) call_.cancel();  // a forwarded fetch may be lost
     if (check_ || held_ || call_.is_pending() || (!goal && !follows_end) || !parts_.context.is_due(retry_.due_ms()))
         return;
@@ -157,14 +158,13 @@ void RetainedLog::find_beginning() {
                        move_to(cursor);
                    });
     }
-    ask(topic_.end_request(partition_, Isolation::uncommitted),
-        [this, is_level_4 = parts_.context.are_writes_fenced()](const Reply& reply) {
-            const std::uint64_t end = std::get<ListOffsetsResponse>(reply.body).offset.value;
-            if (is_level_4) counts_from_ = std::min(counts_from_, end);
-            if (has_begun()) return;
-            next_.offset = end;
-            step_ = Step::finding_copies;
-        });
+    ask(topic_.end_request(partition_, Isolation::uncommitted), [this](const Reply& reply) {
+        const std::uint64_t end = std::get<ListOffsetsResponse>(reply.body).offset.value;
+        counts_from_ = std::min(counts_from_, end);
+        if (has_begun()) return;
+        next_.offset = end;
+        step_ = Step::finding_copies;
+    });
 }
 
 // --- Fetching ---
@@ -269,9 +269,9 @@ void RetainedLog::release() {
     if (chunk.is_gap() || (topic_.is_compacted() && chunk.has_holes())) parts_.store.on_missed(topic_, partition_);
     if (chunk.is_gap() && follows_end_ && furthest_ != 0 && chunk.end() > furthest_) {
         parts_.context.report_gap(
-            "the offsets " + std::to_string(furthest_) + " to " + std::to_string(chunk.end() - 1) + " of " +
-            topic_.name() + "/" + std::to_string(partition_) +
-            " have expired or are lost. If a program or a link has set a retained message there, it may be missing");
+            formatted("the offsets {} to {} of {}/{} have expired or are lost. If a program or a link has set a "
+                      "retained message there, it may be missing",
+                      furthest_, chunk.end() - 1, topic_.name(), partition_));
     }
     parts_.names.name(topic_, partition_, chunk);
     for (const ChunkRecord& record : chunk.records_from(0)) {

@@ -10,10 +10,7 @@ RetainedLogs::RetainedLogs(const RetainedReading& parts) : parts_(parts) {
     parts.store.set_listener([this](std::string_view name, const RetainedValue& copy) { on_copy(name, copy); });
 }
 
-// An older node may be the first, and does not do this work.
-bool RetainedLogs::is_keeper() const {
-    return !parts_.context.is_stopping && (parts_.mesh.is_first_writer() || !parts_.context.are_writes_fenced());
-}
+bool RetainedLogs::is_keeper() const { return !parts_.context.is_stopping && parts_.mesh.is_first_writer(); }
 
 bool RetainedLogs::is_ready() const {
     return (parts_.sessions.is_loaded() || parts_.mesh.sessions_topic().seen_id_tag() == 0U) &&
@@ -29,7 +26,7 @@ RetainedLog::Novelty RetainedLogs::novelty_of(const Topic& topic) const {
 
 void RetainedLogs::note_first_topics() {
     MeshView& mesh = parts_.mesh;
-    if (!first_topics_.empty() || !parts_.context.are_writes_fenced() || mesh.wanted_rules() == nullptr) return;
+    if (!first_topics_.empty() || mesh.wanted_rules() == nullptr) return;
     const auto note = [&](const Routes::Rules& rules) {
         for (const MappedTopic* each : mesh.topics_of(rules)) first_topics_.insert(each->name());
     };

@@ -48,7 +48,7 @@ class RetainedLogs {
 
     const RetainedReading parts_;
     Topics topics_;
-    std::set<std::string_view> first_topics_;  // of the rules, when this node first knew them at feature level 4
+    std::set<std::string_view> first_topics_;  // of the rules, when this node first knew them
     std::uint64_t fitted_version_ = 0;
 };
 

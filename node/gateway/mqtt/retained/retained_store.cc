@@ -28,8 +28,7 @@ RetainedStore::RetainedStore(EngineContext& context, MeshView& mesh)
     : context_(context),
       mesh_(mesh),
       topic_(mesh.retained_topic()),
-      tail_(
-          context, topic_, [this](const RecordView& record) { apply(record); }, kRetainedPaceMs) {}
+      tail_(context, topic_, [this](const RecordView& record) { apply(record); }, kRetainedPaceMs) {}
 
 bool RetainedStore::need() {
     progress_ms_ = std::min(progress_ms_, context_.now_ms());
@@ -103,7 +102,7 @@ RetainedPlace RetainedStore::bound_in(const MappedTopic& topic, std::uint32_t pa
     if (!tail_.is_loaded()) {
         // A copy without a place would have to precede its record, and so could precede earlier records too.
         log.read_to.offset = topic.seen_end(partition);
-        if (context_.are_writes_fenced()) log.counts_from = 0;
+        log.counts_from = 0;
     } else if (checkpoint != nullptr && partition < checkpoint->logs.size()) {
         log = checkpoint->logs[partition];
     }

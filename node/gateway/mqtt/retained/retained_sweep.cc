@@ -29,8 +29,7 @@ void RetainedSweep::poll() {
     request.topic = store_.topic().name();
     request.partition = PartitionIndex{};
     request.at_offset = Offset{store_.tail().position()};
-    calls_.start(
-        request, [](const Reply&) {}, changes.finish());
+    calls_.start(request, [](const Reply&) {}, changes.finish());
 }
 
 void RetainedSweep::sweep(std::string_view name, const RetainedValue& copy, BatchBuilder& changes) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "node/gateway/mqtt/base/engine_limits.h"
+#include "schema/util/format.h"
 
 namespace sedge::gateway::mqtt {
 namespace {
@@ -24,7 +25,7 @@ void raise_to(std::vector<TopicOffsets>& list, const TopicOffsets& least) {
 }  // namespace
 
 std::string slot_id(std::string_view share, std::size_t slot) {
-    return std::string(kSlotIdPrefix) + std::to_string(slot) + "/" + std::string(share);
+    return formatted("{}{}/{}", kSlotIdPrefix, slot, share);
 }
 
 std::string_view share_of_slot_id(std::string_view id) { return id.substr(id.find('/', kSlotIdPrefix.size()) + 1); }

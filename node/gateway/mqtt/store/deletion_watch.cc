@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "schema/mqtt/topic_names.h"
+#include "schema/util/format.h"
 
 namespace sedge::gateway::mqtt {
 namespace {
@@ -45,8 +46,8 @@ void DeletionWatch::report(const std::string& topic) {
     });
     if (owed == 0) return;
     context_.report_loss(topic, "deleted",
-                         "the topic '" + topic + "' was deleted with the messages that it may have had for " +
-                             std::to_string(owed) + (owed == 1 ? " absent session" : " absent sessions"),
+                         formatted("the topic '{}' was deleted with the messages that it may have had for {}{}", topic,
+                                   owed, owed == 1 ? " absent session" : " absent sessions"),
                          0);
 }
 

@@ -204,27 +204,16 @@ void PartitionQueue::poll() {
     }
 }
 
-// Without fences, a batch that has waited may have missed a takeover, whose new holder waits only kUnfencedMs.
 bool PartitionQueue::may_send(const Entry& entry) {
     const auto waits_for_copy = [](const RecordRun& run) { return run.after && !run.after->is_done; };
     if (std::ranges::any_of(entry.batch.runs(), waits_for_copy) || !context_.is_due(writer_.retry().due_ms()))
         return false;
-    if (!fence_.is_ready()) {
-        caught_up_ms_ = kNeverMs;
-        return false;
-    }
-    caught_up_ms_ = std::min(caught_up_ms_, context_.now_ms());
-    const bool has_waited = context_.now_ms() >= std::max(entry.batch.begun_ms(), caught_up_ms_) + kUnfencedMs;
-    if (!has_waited || context_.are_writes_fenced() || !table_.tail().is_loaded()) return true;
-    fence_.catch_up();
-    caught_up_ms_ = kNeverMs;
-    return false;
+    return fence_.is_ready();
 }
 
 // The records of a client that has moved are still stored if the leader takes them, since it may not repeat them.
 void PartitionQueue::drop_outdated(Entry& entry) {
-    const std::uint64_t least =
-        context_.are_writes_fenced() ? std::max(fence_.least(), needs_of(entry.batch)) : UINT64_MAX;
+    const std::uint64_t least = std::max(fence_.least(), needs_of(entry.batch));
     const auto is_outdated = [least](const RecordRun& run) {
         return run.source && (run.source->is_dropped() || run.source->valid_to() < least);
     };
@@ -288,11 +277,7 @@ void PartitionQueue::send(Entry& entry, bool is_placed) {
     if (!writer_.may_be_stored() && (!is_placed || entry.valid_to < needs)) return;
     assert(writer_.may_be_stored() || entry.valid_to >= fence_.least());
     add_headers(entry);
-    RequestStamp stamp = on_sending(entry, needs);
-    if (!context_.are_writes_fenced()) {
-        const std::uint64_t waited_ms = context_.now_ms() - entry.batch.begun_ms();
-        stamp.expires_ms = context_.now_ms() + std::clamp(waited_ms, kUnfencedMs, kLastPacketsMs);
-    }
+    const RequestStamp stamp = on_sending(entry, needs);
     writer_.send(
         topic_.name(), topic_.max_batch_bytes(), [this](const WriteOutcome& outcome) { on_outcome(outcome); }, stamp);
 }
@@ -301,8 +286,7 @@ void PartitionQueue::send(Entry& entry, bool is_placed) {
 void PartitionQueue::send_ahead() {
     const std::size_t sent = 1 + writer_.batches_ahead();
     if (round_trip_ms_ < kLongRoundTripMs || batches_.size() <= sent || !writer_.can_send_ahead()) return;
-    if (!context_.is_due(last_sent_ms_ + round_trip_ms_ / limits::kBatchesInFlight) || !context_.are_writes_fenced())
-        return;
+    if (!context_.is_due(last_sent_ms_ + round_trip_ms_ / limits::kBatchesInFlight)) return;
     Entry& entry = *std::next(batches_.begin(), static_cast<std::ptrdiff_t>(sent));
     const auto is_usual = [](const RecordRun& run) { return !run.after && !(run.source && run.source->is_outdated()); };
     const std::uint64_t needs = needs_of(entry.batch);

@@ -107,7 +107,7 @@ class PartitionQueue {
     const OnStranded& on_stranded_;
     std::list<Entry> batches_;
     std::size_t queued_bytes_ = 0;
-    std::uint64_t finished_ms_ = 0, caught_up_ms_ = 0;
+    std::uint64_t finished_ms_ = 0;
     std::uint64_t last_sent_ms_ = 0, round_trip_ms_ = 0;  // until a batch is acknowledged, smoothed
     std::uint64_t stored_mark_ = 0;
     std::uint64_t last_number_ = 0;

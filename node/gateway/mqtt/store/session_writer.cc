@@ -236,8 +236,7 @@ void SessionWriter::start_round() {
     auto [request, body] = round.finish(round.is_transactional() ? transactions_.producer() : plain_producer_);
     step_ = Step::produce;
     if (!round.is_transactional()) return send_plain(std::move(body));
-    call_.start(
-        request, [this](const Reply& reply) { on_produced(reply); }, std::move(body), round.stamp());
+    call_.start(request, [this](const Reply& reply) { on_produced(reply); }, std::move(body), round.stamp());
 }
 
 void SessionWriter::send_plain(Buffer batch) {
@@ -246,7 +245,7 @@ void SessionWriter::send_plain(Buffer batch) {
     request.partition = PartitionIndex{};
     RequestStamp stamp;
     stamp.fence = fence_.stamp(table_.tail().confirmed_position(), round_->stamp().fence.needs);
-    const auto do_all = [this](bool SessionLease::*flag) {
+    const auto do_all = [this](bool SessionLease::* flag) {
         return !round_->has_takeover() &&
                std::ranges::all_of(round_->members(), [flag](const auto& each) { return *each.lease.*flag; });
     };

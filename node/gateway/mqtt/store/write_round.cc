@@ -95,8 +95,7 @@ bool WriteRound::add_message(const StagedMessage& message) {
 // The deltas since a whole state may take as many bytes as that did, so a large session is seldom written whole.
 Buffer WriteRound::state_after_messages(Member& member) const {
     SessionLease& lease = *member.lease;
-    const bool may_be_delta = context_.is_mesh_upgraded && lease.base_bytes_ >= kLeastDeltaBaseBytes &&
-                              lease.delta_bytes_ < lease.base_bytes_;
+    const bool may_be_delta = lease.base_bytes_ >= kLeastDeltaBaseBytes && lease.delta_bytes_ < lease.base_bytes_;
     std::optional<SessionDelta> delta = may_be_delta ? lease.holder()->delta() : std::nullopt;
     member.is_delta = delta.has_value();
     SessionDelta change = delta ? std::move(*delta) : SessionDelta{lease.holder()->snapshot()};

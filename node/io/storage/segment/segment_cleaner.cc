@@ -204,7 +204,6 @@ bool SegmentCleaner::clean(const Manifest& manifest, const CleaningRow& row, std
     working_since_ = Clock::now();
     const SegmentRecord& first = manifest.segments[row.first];
     SegmentCopy copy(copy_id.value_or(first.id), first.first_sequence, node_id_, [this] { return rest(); }, copy_id ? new_segment_nonce() : first.nonce);
-    if (catalogue_.has_min_timestamps()) copy.note_min_timestamps();
     const auto outcome = copy_living(ids, row.living_bytes, copy);
     if (outcome == SegmentCopy::Outcome::good && (copy_id ? take_place(ids, copy) : take_name(copy))) return true;
     ::unlink(path_of(kCleanedCopyName).c_str());

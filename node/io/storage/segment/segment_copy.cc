@@ -74,7 +74,7 @@ SegmentCopy::Outcome SegmentCopy::add_batch(const PartitionId& partition, ByteVi
     value_.resize(at + static_cast<std::size_t>(entry.stored_bytes()));
     write_entry_header(entry, record_.nonce, MutableBytes(value_).subspan(at));
     std::memcpy(value_.data() + at + kEntryHeaderBytes, batch.data(), batch.size());
-    gathered_.push_back({partition, header, at, notes_min_timestamps_ ? min_timestamp_of(batch) : 0});
+    gathered_.push_back({partition, header, at, min_timestamp_of(batch)});
     return value_.size() < kCopiedValueBytes ? Outcome::good : write_value();
 }
 

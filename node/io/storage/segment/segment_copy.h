@@ -32,8 +32,6 @@ class SegmentCopy {
     // Of a segment `id` whose values count from `first_sequence` on.
     SegmentCopy(std::uint64_t id, std::uint64_t first_sequence, std::uint64_t owner, Pause pause, std::uint64_t nonce = new_segment_nonce());
 
-    // The copy's index then says how early its records are; see JournalCatalogue::has_min_timestamps().
-    void note_min_timestamps() { notes_min_timestamps_ = true; }
     // Makes the file at `path`, with room for so many bytes of records.
     Outcome begin(const std::string& path, std::uint64_t expected_bytes, DiskSpace::Claim claim);
     // Adds what lives in a segment; the oldest one comes first.
@@ -63,7 +61,6 @@ class SegmentCopy {
     };
     Buffer value_;                    // the one that is being gathered
     std::vector<Gathered> gathered_;  // its batches
-    bool notes_min_timestamps_ = false;
     SegmentIndexBuilder built_;
     std::shared_ptr<const SegmentIndex> index_;
 };

@@ -7,7 +7,7 @@
 //              u64 max_timestamp_ms. `size`: of its entries, in units of 4 KB, rounded up; 0 (written before there was a cleaner): unknown
 //   runs: per partition by rising offset: u64 base  u64 end  u64 position of the first entry header  u64 bytes  u64 max_timestamp_ms
 //         u32 CRC-32C of these, and of the next field unless that is 0  u32 spread
-//         `spread`: 0, unknown; else no record is `spread` seconds or more older than max_timestamp_ms. Needs feature level 3
+//         `spread`: 0, unknown; else no record is `spread` seconds or more older than max_timestamp_ms
 #pragma once
 
 #include <cstdint>

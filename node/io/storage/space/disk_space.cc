@@ -32,7 +32,7 @@ bool add_sizes(const std::string& directory, bool with_foreign, FileSizes& sizes
     for (const std::string& name : names) {
         if (name == "..") continue;
         const std::string path = directory + "/" + name;
-        struct stat about {};
+        struct stat about{};
         // A link may lead to the journal on another disk.
         if (::stat(path.c_str(), &about) != 0) {
             is_complete = is_complete && (errno != ENOENT || ::lstat(path.c_str(), &about) == 0);

@@ -10,15 +10,13 @@
 namespace sedge::node {
 
 GateMailbox::GateMailbox() : fd_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
-    if (fd_ < 0) throw std::system_error(errno, std::generic_category(), "eventfd");
+    if (!fd_.is_open()) throw std::system_error(errno, std::generic_category(), "eventfd");
 }
-
-GateMailbox::~GateMailbox() { ::close(fd_); }
 
 std::vector<GateMailbox::Arrival> GateMailbox::take_arrivals() {
     const std::lock_guard lock(mutex_);
     eventfd_t count = 0;
-    if (has_news_.exchange(false)) ::eventfd_read(fd_, &count);
+    if (has_news_.exchange(false)) ::eventfd_read(fd_.get(), &count);
     return std::exchange(arrivals_, {});
 }
 
@@ -48,7 +46,7 @@ void GateMailbox::add_arrival(Arrival arrival) {
 
 void GateMailbox::wake_event_loop() {
     const std::lock_guard lock(mutex_);
-    if (!has_news_.exchange(true)) ::eventfd_write(fd_, 1);
+    if (!has_news_.exchange(true)) ::eventfd_write(fd_.get(), 1);
 }
 
 void GateMailbox::take_credits(std::vector<Credit>& credits, bool wants_wake) {

@@ -14,6 +14,7 @@
 #include "node/io/config/socket_security.h"
 #include "node/io/zmq/gate/lent_frames.h"
 #include "node/io/zmq/gate/receive_budget.h"
+#include "schema/util/unique_fd.h"
 
 namespace sedge::node {
 
@@ -60,13 +61,12 @@ class GateMailbox {
     };
 
     GateMailbox();
-    ~GateMailbox();
     GateMailbox(const GateMailbox&) = delete;
     GateMailbox& operator=(const GateMailbox&) = delete;
 
     // --- For the event loop ---
     // Readable while has_news().
-    int fd() const { return fd_; }
+    int fd() const { return fd_.get(); }
     bool has_news() const { return has_news_.load(std::memory_order_relaxed); }
     // Clears has_news().
     std::vector<Arrival> take_arrivals();
@@ -86,7 +86,7 @@ class GateMailbox {
     void publish(const GateStatistics& statistics);
 
   private:
-    const int fd_;
+    UniqueFd fd_;
     std::atomic<bool> has_news_{false};  // written under the mutex
     std::atomic<std::uint64_t> rounds_{0};
     mutable std::mutex mutex_;

@@ -85,7 +85,7 @@ class ZmqSensor:
     def write(self, key, value):
         try:
             self.client.produce("events", value.encode(), key.encode(), timeout_s=PATIENCE_S)
-        except (RequestFailed, AssertionError):
+        except RequestFailed, AssertionError:
             return False
         return True
 

@@ -18,8 +18,6 @@ constexpr std::uint64_t kCompactionSeed = 0x636f6d70;
 void MeshWorld::make_compaction() {
     const bool is_chosen = &world_.scenario == &mixed_scenario() && (world_.options.seed + 1) % 8 < 2;
     if (!world_.scenario.has_compaction && !is_chosen) return;
-    if (!world_.scenario.has_compaction && world_.nodes.front()->feature_level < node::kFeatureLevel2) return;
-    for (const auto& each : world_.nodes) each->feature_level = node::kNewestFeatureLevel;
     Random random(world_.options.seed ^ kCompactionSeed);
     MeshTopic& topic = world_.scenario.has_compaction ? world_.topics.front() : world_.topics.back();
     topic.compacts = true;

@@ -132,6 +132,7 @@ class KeyWatcher : public MeshClient {
         const auto* fetched = std::get_if<FetchResponse>(&response.body);
         if (fetched != nullptr && fetched->next_offset > position_) {
             std::vector<Offset> offsets;
+            offsets.reserve(fetched->records.size());
             for (const PlainRecord& record : fetched->records) offsets.push_back(record.offset);
             history_.on_fetched(key_, position_, *fetched->next_offset, std::move(offsets));
             position_ = *fetched->next_offset;

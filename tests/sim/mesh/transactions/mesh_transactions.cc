@@ -36,15 +36,13 @@ MeshTransactions::MeshTransactions(const MeshOptions& options, World world)
       world_(std::move(world)),
       random_(options.seed ^ kTransactionsSeed),
       observer_(*world_.clients.topics) {
-    // An old node would keep a compacted topic from being created.
-    const bool may_compact = world_.nodes.front()->feature_level >= node::kFeatureLevel2;
     for (const std::string_view name : {kInputTopic, kOutputTopic}) {
         MeshTopic topic{std::string(name), kTransactionPartitions};
         topic.replicas =
             static_cast<std::uint32_t>(std::min<std::uint64_t>(world_.nodes.size(), random_.between(2, 3)));
         if (random_.one_in(5)) topic.replicas = 1;
         topic.min_insync = static_cast<std::uint32_t>(random_.between(1, topic.replicas));
-        topic.compacts = may_compact && random_.one_in(3);
+        topic.compacts = random_.one_in(3);
         topic.tombstone_ms = kMeshTombstoneMs;
         topics_.push_back(std::move(topic));
     }

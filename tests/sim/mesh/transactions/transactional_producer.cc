@@ -134,6 +134,7 @@ void TransactionalProducer::begin(std::uint64_t now_us, std::string_view topic,
 // Names a partition once for each of its batches.
 std::vector<NamedPartition> TransactionalProducer::partitions() const {
     std::vector<NamedPartition> named;
+    named.reserve(places_.size());
     for (const auto& [topic, partition] : places_) named.push_back({topic, PartitionIndex{partition}});
     return named;
 }

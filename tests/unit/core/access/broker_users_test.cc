@@ -300,23 +300,5 @@ TEST_CASE("a mesh has a limit of users, and lists them in pages", "[broker_users
     CHECK(shell.error_of(AddUserRequest{"more"}) == ErrorCode::ok);
 }
 
-TEST_CASE("users wait until every node can store them", "[broker_users]") {
-    SecuredMesh mesh(3, 0);
-    for (std::size_t i = 0; i < 3; ++i) {
-        mesh.feature_level[i] = kFirstFeatureLevel;
-        mesh.start(i);
-    }
-    mesh.wait_for_voters(3);
-    mesh.feature_level.clear();
-    mesh.restart(0);
-    mesh.restart(1);
-    mesh.pass(3'000);
-    CHECK(message_of(mesh.ask(0, AddUserRequest{"ann"})) ==
-          "node 'c' is too old to store users; upgrade all nodes first");
-    mesh.restart(2);
-    mesh.pass(100);
-    CHECK(MeshShell::error(mesh.ask(0, AddUserRequest{"ann"})) == ErrorCode::ok);
-}
-
 }  // namespace
 }  // namespace sedge::node

@@ -1,7 +1,6 @@
 // The mesh forgets the registers of removed users and of old keys, and none of them comes back.
 #include "node/core/access/user_forgetting.h"
 
-#include "node/core/base/feature_level.h"
 #include "schema/msgpack.h"
 #include "schema/util/little_endian.h"
 #include "tests/unit/core/support/secured_mesh.h"
@@ -146,20 +145,6 @@ TEST_CASE("an only voter that is restored while its peer is down brings no forgo
     CHECK(mesh.nodes_that_accept(mesh.ann) == 2);
 }
 
-TEST_CASE("old keys stay until every node can forget them", "[user_forgetting]") {
-    RotatingMesh mesh(3, 0);
-    mesh.feature_level[0] = kFeatureLevel2;
-    for (std::size_t i = 0; i < 3; ++i) mesh.start(i);
-    mesh.wait_for_voters(3);
-    mesh.add_users();
-    mesh.rotate(kRotationsForRound);
-    mesh.pass(2'000);
-    CHECK(mesh.metric(0, "sedge_registers") > kRotationsForRound);
-    mesh.feature_level.clear();
-    mesh.restart(0);
-    CHECK(mesh.until([&] { return (mesh.pass(100), mesh.metric(2, "sedge_registers") < kFewRegisters); }, 100));
-}
-
 TEST_CASE("a voter set has the users' floor only once a round includes them", "[user_forgetting]") {
     const auto encoded = [](const VoterSet& set) {
         Buffer bytes;
@@ -177,7 +162,6 @@ TEST_CASE("a voter set has the users' floor only once a round includes them", "[
 TEST_CASE("new keys are rejected before their registers crowd out records", "[user_forgetting]") {
     BrokerOptions options;
     options.segment_bytes = 1U << 20U;
-    options.feature_level = kFeatureLevel2;
     BrokerShell shell(options);
     REQUIRE(outcome_of(shell, create_request("t")) == ErrorCode::ok);
     REQUIRE(outcome_of(shell, AddUserRequest{"cy", to_z85(key_of("cy"))}) == ErrorCode::ok);

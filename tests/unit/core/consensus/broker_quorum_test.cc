@@ -143,22 +143,21 @@ TEST_CASE("of two parts that were both forced, one stops and says why", "[broker
     CHECK_THAT(mesh.node(mesh.runs(0) ? 1 : 0).last_words, Catch::Contains("forced both here and in another part"));
 }
 
-TEST_CASE("a mesh is forced before it has agreed on its feature level, unless a member is too old", "[broker_quorum]") {
+TEST_CASE("a mesh is forced before it has agreed on its feature level", "[broker_quorum]") {
     const bool has_old_member = GENERATE(false, true);
     MeshShell mesh(2, 0);
-    if (has_old_member) mesh.feature_level[0] = kFirstFeatureLevel;
+    if (has_old_member) mesh.feature_level[0] = kOldestFeatureLevel;
     mesh.start(0);
     mesh.pass(1'000);
     mesh.start(1);
     for (int step = 0; step < 1'000 && MeshShell::error(mesh.ask(1, MetadataRequest{})) != ErrorCode::ok; ++step)
         mesh.pass(1);
     mesh.kill(0);
-    REQUIRE(mesh.node(1).agreed_level == kFirstFeatureLevel);
+    REQUIRE(mesh.node(1).agreed_level == kOldestFeatureLevel);
 
     const ErrorCode outcome = MeshShell::error(mesh.ask(1, ForceQuorumRequest{true}));
-    CHECK(outcome == (has_old_member ? ErrorCode::invalid_config : ErrorCode::ok));
-    CHECK(mesh.node(1).agreed_level == (has_old_member ? kFirstFeatureLevel : kNewestFeatureLevel));
-    if (has_old_member) return;
+    CHECK(outcome == ErrorCode::ok);
+    CHECK(mesh.node(1).agreed_level == (has_old_member ? kOldestFeatureLevel : kNewestFeatureLevel));
     CHECK(MeshShell::error(mesh.ask(1, create_request("new"))) == ErrorCode::ok);
     mesh.start(0);
     CHECK(mesh.until([&] { return mesh.view(0, "new").has_value(); }));

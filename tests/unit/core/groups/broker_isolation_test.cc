@@ -160,15 +160,6 @@ TEST_CASE("a partition rejects the batches of version 2 that only nodes or resto
     CHECK(body_of<ProduceResponse>(mesh.ask(0, plain_record("t", "a"))).offset == Offset{10});
 }
 
-TEST_CASE("version 2 is not stored while a node is too old for it", "[broker_isolation]") {
-    MeshShell mesh(1, 0);
-    mesh.feature_level[0] = 1;
-    mesh.start(0);
-    REQUIRE(mesh.until([&] { return mesh.error(mesh.ask(0, create_request("t"))) == ErrorCode::ok; }));
-    const Buffer batch = make_batch({std::string(200, 'v')}, {}, Codec::gzip);
-    CHECK(mesh.error(mesh.ask(0, batch_request("t"), batch)) == ErrorCode::invalid_config);
-}
-
 TEST_CASE("a compacted topic needs keys, and a topic may set its records' time", "[broker_isolation]") {
     IsolationMesh mesh;
     mesh.ask_until_ok(create_request("keys", 1, {{"cleanup", "compact"}}));

@@ -7,8 +7,6 @@
 namespace sedge::node::coordinator_test {
 namespace {
 
-const GroupRoom kOldMesh{SIZE_MAX, {}, {ErrorCode::invalid_config, "upgrade the mesh"}};
-
 std::set<std::string> topics_in(const GroupHeartbeatResponse& told) {
     std::set<std::string> topics;
     for (const OwnedPartition& each : told.partitions) topics.insert(each.topic);
@@ -56,6 +54,8 @@ TEST_CASE("a pattern follows the topics that come and go", "[group_features]") {
     node.run_for(100);
     const auto second = node.response_to<GroupHeartbeatResponse>(waiting);
     CHECK(topics_in(second) == std::set<std::string>{"plant.a", "plant.b"});
+    // Even a member that starts at the end misses nothing of the new topic.
+    for (const auto& each : second.partitions) CHECK(each.committed.has_value() == (each.topic == "plant.b"));
     CHECK(node.error_of(commits("a", second.epoch, {{"plant.b", {}, Offset{1}}})) == ErrorCode::ok);
 
     node.topics.remove(described("plant.a").id);
@@ -158,18 +158,6 @@ TEST_CASE("metadata is bounded over all groups", "[group_features]") {
         node.run_for(2 * kMinuteMs);
     }
     CHECK(node.error_of(more) == ErrorCode::ok);
-}
-
-TEST_CASE("no new record form is stored before feature level 2", "[group_features]") {
-    Coordinating node(kRoomy, {.expiry_ms = 1'000});
-    node.topics.add(described("t"));
-    REQUIRE(node.error_of(commits("", 0, {{"t", {}, Offset{1}}}), kOldMesh) == ErrorCode::ok);
-    const std::vector<RequestBody> requests{
-        joins("a", {"t*"}), as_instance("edge", joins("a", {"t"})), commits("", 0, {{"t", {}, Offset{2}, {}, "x"}}),
-        DeleteOffsetsRequest{"g", {{"t"}}}, JoinGroupRequest{"g", "", "", "consumer", {{"range"}}}};
-    for (const RequestBody& each : requests) CHECK(node.error_of(each, kOldMesh) == ErrorCode::invalid_config);
-    node.run_for(5'000, kOldMesh);
-    CHECK(node.log().size() == 1);
 }
 
 TEST_CASE("an idle group expires although coordinators restart, and never early", "[group_features]") {

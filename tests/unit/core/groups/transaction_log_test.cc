@@ -104,8 +104,7 @@ class TransactionRig final : ReadOwner {
         return bases;
     }
 
-    ReadResult read(
-        Offset from, const std::function<void()>& meanwhile = [] {}) {
+    ReadResult read(Offset from, const std::function<void()>& meanwhile = [] {}) {
         result_.reset();
         reads_.start({0, log().id, from, log().stable_end(), 1}, *this);
         while (!effects_.empty()) {

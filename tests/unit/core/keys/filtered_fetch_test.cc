@@ -135,9 +135,8 @@ TEST_CASE("a filtered scan has the records that match, and the true epoch at eve
 TEST_CASE("a filtered fetch at any node equals a full one that the test filters", "[keys]") {
     MeshShell mesh(3);
     REQUIRE(mesh.until([&] { return mesh.node(0).agreed_level == kNewestFeatureLevel; }));
-    REQUIRE(mesh.until([&] {
-        return MeshShell::error(mesh.ask(0, CreateTopicRequest{"t", 1, 2, {}})) == ErrorCode::ok;
-    }));
+    REQUIRE(
+        mesh.until([&] { return MeshShell::error(mesh.ask(0, CreateTopicRequest{"t", 1, 2, {}})) == ErrorCode::ok; }));
     RandomBatches random(7);
     std::vector<ModelRecord> all;
     while (all.size() < 300) {

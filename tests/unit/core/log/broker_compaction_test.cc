@@ -163,13 +163,3 @@ TEST_CASE("a replica whose copy is damaged is filled again", "[broker_compaction
     REQUIRE(mesh.until([&] { return mesh.partition(victim).log->id != log && mesh.is_in_sync(victim); }));
     CHECK(mesh.offsets(victim) == Offsets{1, 2});
 }
-
-TEST_CASE("a mesh with a node of release 0.1 refuses compacted topics", "[broker_compaction]") {
-    MeshShell mesh(2, 0);
-    mesh.feature_level[0] = kFirstFeatureLevel;
-    for (std::size_t i = 0; i < 2; ++i) mesh.start(i);
-    REQUIRE(mesh.until([&] { return mesh.error(mesh.ask(1, CreateTopicRequest{"t", 1, 2, {}})) == ErrorCode::ok; }));
-    CHECK(mesh.error(mesh.ask(1, CreateTopicRequest{"c", 1, 1, {{"cleanup", "compact"}}})) ==
-          ErrorCode::invalid_config);
-    CHECK(mesh.error(mesh.ask(1, AlterTopicRequest{"t", {{"timestamps", "append"}}})) == ErrorCode::invalid_config);
-}

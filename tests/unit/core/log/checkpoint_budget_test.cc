@@ -40,9 +40,8 @@ TEST_CASE("a checkpoint sums up the aborted ranges beyond their share, and forge
     for (const auto& log : catalogue.add({TopicId{{1}}, "t", kLogs, 1, {}}).partitions)
         abort_transactions(*log, kAborts);
     const std::uint64_t share = GENERATE(0U, 170U, 1'600U);
-    const Buffer checkpoint = encode_checkpoint(catalogue, true, share);
-    CHECK(checkpoint.size() <=
-          encode_checkpoint(catalogue, true, 0).size() + share * checkpoint_budget::kAbortedRangeBytes);
+    const Buffer checkpoint = encode_checkpoint(catalogue, share);
+    CHECK(checkpoint.size() <= encode_checkpoint(catalogue, 0).size() + share * checkpoint_budget::kAbortedRangeBytes);
     REQUIRE(decode_checkpoint(checkpoint, restored).ok());
     for (const auto& log : restored.find("t")->partitions) {
         REQUIRE(log->transactions->aborted().ranges().size() == share / kLogs);
@@ -81,10 +80,10 @@ TEST_CASE("the cursors that a node admits fit their share, of which one topic ge
     for (std::size_t i = 0; index.admit(*logs[i % 3], step, kSegmentBytes, catalogue, shares, FairShares::kNoUser).ok();
          ++i, --step.partition.value) {
         const OriginTable change = OriginTable().change_by({.step = step}, Offset{UINT64_MAX - 1}, 1, UINT64_MAX);
-        const std::size_t plain_bytes = change.encode({}, false).size();
-        REQUIRE(plain_bytes <= OriginTable::stored_bytes(mesh_id, topic));
-        REQUIRE(change.encode().size() <= plain_bytes + OriginTable::kHistoryBytes);
-        history_bytes += change.encode().size() - plain_bytes;
+        const std::size_t plain_bytes = OriginTable::stored_bytes(mesh_id, topic),
+                          encoded_bytes = change.encode().size();
+        REQUIRE(encoded_bytes <= plain_bytes + OriginTable::kHistoryBytes);
+        history_bytes += encoded_bytes - std::min(encoded_bytes, plain_bytes);
         logs[i % 3]->on_cursor_moved(change);
         index.update(*logs[i % 3]);
     }

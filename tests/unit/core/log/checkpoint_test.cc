@@ -134,15 +134,14 @@ TEST_CASE("more topics than can be asked for do not make a checkpoint unreadable
     CHECK(after.topics().size() == limits::kMaxTopics + 1);
 }
 
-TEST_CASE("version 1 has no running time, and version 2 keeps it", "[checkpoint]") {
+TEST_CASE("a checkpoint keeps the running time", "[checkpoint]") {
     Catalogue before;
     Topic& topic = before.add({{}, "t", 1, 1, {}, {}});
     topic.partitions[0]->retention.on_append(Offset{0}, 100, 0, topic.retention(), 77'000);
     topic.partitions[0]->end = Offset{1};
-    const bool with_running_time = GENERATE(false, true);
-    const Buffer bytes = encode_checkpoint(before, with_running_time);
+    const Buffer bytes = encode_checkpoint(before);
     Catalogue after;
     REQUIRE(decode_checkpoint(bytes, after) == Status{});
-    CHECK(has_running_time(bytes) == with_running_time);
-    CHECK(after.find("t")->partitions[0]->retention.newest_running_ms() == (with_running_time ? 77'000 : 0));
+    CHECK(has_running_time(bytes));
+    CHECK(after.find("t")->partitions[0]->retention.newest_running_ms() == 77'000);
 }

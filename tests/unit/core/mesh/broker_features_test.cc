@@ -1,6 +1,5 @@
 #include "node/core/consensus/register_codec.h"
 #include "node/core/consensus/register_proposer.h"
-#include "node/core/log/checkpoint.h"
 #include "tests/unit/core/support/mesh_shell.h"
 
 using namespace sedge;
@@ -11,7 +10,7 @@ namespace {
 // Three old nodes; the fourth has not started.
 struct OldMesh : MeshShell {
     OldMesh() : MeshShell(4, 0) {
-        for (std::size_t i = 0; i < 4; ++i) feature_level[i] = kFirstFeatureLevel;
+        for (std::size_t i = 0; i < 4; ++i) feature_level[i] = kOldestFeatureLevel;
         for (std::size_t i = 0; i < 3; ++i) start(i);
         pass(5'000);
         REQUIRE(error(ask(0, CreateTopicRequest{"t", 1, 3, {}})) == ErrorCode::ok);
@@ -22,35 +21,25 @@ struct OldMesh : MeshShell {
         start(i);
         pass(4'000);
     }
-    bool has_written_level_2(std::size_t i) {
-        REQUIRE(until([&] { return leader("t") && error(ask(i, plain_record("t", "x"))) == ErrorCode::ok; }));
-        pass(10);
-        return std::ranges::any_of(node(i).stored, [](const auto& write) {
-            return std::ranges::any_of(write, [](const JournalEntry& entry) {
-                const bool is_new_checkpoint =
-                    entry.type == EntryType::checkpoint && has_running_time(entry.payload.view());
-                return entry.type == EntryType::running_time || is_new_checkpoint;
-            });
-        });
-    }
+    bool has_newest_level(std::size_t i) { return node(i).agreed_level == kNewestFeatureLevel; }
 };
 
 }  // namespace
 
-TEST_CASE("new formats are written only once every member understands them", "[broker_features]") {
+TEST_CASE("the level rises only once every member understands it", "[broker_features]") {
     OldMesh mesh;
     mesh.upgrade(0);
     mesh.upgrade(1);
-    CHECK_FALSE(mesh.has_written_level_2(0));
+    CHECK_FALSE(mesh.has_newest_level(0));
 
     mesh.kill(2);
     mesh.pass(5'000);
-    CHECK_FALSE(mesh.has_written_level_2(0));  // the dead node may return
+    CHECK_FALSE(mesh.has_newest_level(0));  // the dead node may return
 
     mesh.feature_level.erase(2);
     mesh.start(2);
     mesh.pass(5'000);
-    for (std::size_t i = 0; i < 3; ++i) CHECK(mesh.has_written_level_2(i));
+    for (std::size_t i = 0; i < 3; ++i) CHECK(mesh.has_newest_level(i));
 }
 
 TEST_CASE("an old node joins during an upgrade, and is told why it cannot afterwards", "[broker_features]") {
@@ -62,7 +51,7 @@ TEST_CASE("an old node joins during an upgrade, and is told why it cannot afterw
         mesh.upgrade(2);
         mesh.pass(25'000);
         CHECK(mesh.runs(3));
-        CHECK_FALSE(mesh.has_written_level_2(0));
+        CHECK_FALSE(mesh.has_newest_level(0));
     }
     SECTION("afterwards, even if every node has restarted since") {
         mesh.upgrade(2);
@@ -72,6 +61,34 @@ TEST_CASE("an old node joins during an upgrade, and is told why it cannot afterw
         CHECK_THAT(mesh.node(3).last_words, Catch::Contains("feature level " + std::to_string(kNewestFeatureLevel)) &&
                                                 Catch::Contains("Upgrade sedged"));
     }
+}
+
+TEST_CASE("a member from before the oldest level is refused once, and takes part when it is upgraded",
+          "[broker_features]") {
+    MeshShell mesh(3, 0);
+    mesh.feature_level[2] = kOldestFeatureLevel;
+    for (std::size_t i = 0; i < 3; ++i) mesh.start(i);
+    mesh.pass(5'000);
+    REQUIRE(MeshShell::error(mesh.ask(0, CreateTopicRequest{"t", 1, 3, {}})) == ErrorCode::ok);
+    mesh.kill(2);
+    mesh.feature_level[2] = kOldestFeatureLevel - 1;
+    mesh.start(2);
+    REQUIRE(mesh.until([&] { return !mesh.runs(2); }, 40'000));
+    CHECK_THAT(mesh.node(2).last_words, Catch::Contains("older than release 0.4"));
+    mesh.feature_level.clear();
+    mesh.start(2);
+    CHECK(mesh.until([&] { return mesh.node(2).agreed_level == kNewestFeatureLevel; }, 40'000));
+}
+
+TEST_CASE("a node does not join in with a running member from before the oldest level", "[broker_features]") {
+    MeshShell mesh(2, 0);
+    mesh.feature_level[0] = kOldestFeatureLevel - 1;
+    mesh.start(0);
+    mesh.start(1);
+    mesh.pass(20'000);
+    CHECK(std::ranges::count(mesh.node(1).remarks, "node_too_old", &Remark::event) == 1);
+    CHECK(std::ranges::count(mesh.broker(1).health(mesh.now), "node_too_old", &HealthProblem::kind) == 1);
+    CHECK(MeshShell::error(mesh.ask(1, create_request("t"))) != ErrorCode::ok);
 }
 
 TEST_CASE("the rise of the feature level is logged once, also if a slow disk makes its proposer try again",

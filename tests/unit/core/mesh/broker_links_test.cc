@@ -94,14 +94,6 @@ TEST_CASE("links that cannot work or do not fit are refused", "[broker_links]") 
     CHECK(mesh.links_at(0).size() == limits::kMaxLinks);
 }
 
-TEST_CASE("a mesh with a node of release 0.1 stores no link", "[broker_links]") {
-    SecuredMesh mesh(3, 0);
-    mesh.feature_level[0] = kFirstFeatureLevel;
-    for (std::size_t i = 0; i < 3; ++i) mesh.start(i);
-    mesh.wait_for_voters(3);
-    CHECK_THAT(message_of(mesh.ask(1, CreateLinkRequest{plain_link("hub")})), Catch::Contains("node 'a' is too old"));
-}
-
 TEST_CASE("a change of a link is acknowledged only once a majority has stored it", "[broker_links]") {
     LinkedMesh mesh(3);
     mesh.node(1).is_stalled = mesh.node(2).is_stalled = true;

@@ -128,18 +128,6 @@ TEST_CASE("a user sees the limits that name no topic, group or user", "[limit_wa
     CHECK(health.problems[0].subject == "kafka_connections");
 }
 
-TEST_CASE("an older node, which would take the notice for a problem, gets only the problem", "[limit_watch]") {
-    MeshShell mesh(2, 0);
-    mesh.feature_level[0] = kFeatureLevel2;
-    mesh.start(0);
-    mesh.start(1);
-    mesh.pass(2'000);
-    mesh.broker(1).on_limit_uses(mesh.now, {{LimitId::kafka_connections, 9, 10}, {LimitId::mqtt_connections, 1, 1}});
-    const ClusterHealthResponse health = mesh_health_at(mesh, 0);
-    CHECK(kinds_about(health.problems, "kafka_connections").empty());
-    CHECK(kinds_about(health.problems, "mqtt_connections") == "at_limit");
-}
-
 TEST_CASE("every node reports a stalled disk once, whatever replicas it has", "[limit_watch]") {
     const std::uint32_t nodes = GENERATE(1U, 3U);
     const std::uint32_t replicas = GENERATE_COPY(1U, nodes);

@@ -12,9 +12,7 @@ constexpr std::uint64_t kRepairRecords = 8;
 
 // Three nodes. Two of them keep "t", with one record in each batch and none in memory.
 struct TwoCopies : MeshShell {
-    explicit TwoCopies(std::uint64_t scrub_rate = 0, const std::string& padding = {}, bool is_upgraded = true)
-        : MeshShell(3, 0) {
-        if (!is_upgraded) feature_level[0] = kFirstFeatureLevel;
+    explicit TwoCopies(std::uint64_t scrub_rate = 0, const std::string& padding = {}) : MeshShell(3, 0) {
         recent_bytes = 0;
         scrub_bytes_per_second = scrub_rate;
         for (std::size_t i = 0; i < 3; ++i) start(i);
@@ -152,21 +150,6 @@ TEST_CASE("only the batch that is damaged on every replica is given up", "[broke
     REQUIRE(body_of<RecoverTopicResponse>(answer).partitions.size() == 1);
     REQUIRE(mesh.until([&] { return mesh.in_sync() == 2 && mesh.is_healthy(); }, 60'000));
     CHECK(values_of(mesh.ask(mesh.witness, fetch_request("t", 4))).size() == kRepairRecords - 4);
-}
-
-TEST_CASE("during an upgrade damage is reported and kept, and repaired once the upgrade ends", "[broker_repair]") {
-    TwoCopies mesh(1u << 20, {}, false);
-    const std::uint64_t log = mesh.view_of(mesh.following).log;
-    mesh.damage(mesh.following, 3);
-    REQUIRE(mesh.until([&] { return mesh.problem("replica_damaged").ends_with("once all nodes are upgraded"); }));
-    mesh.pass(3'000);
-    CHECK(!mesh.is_repaired());
-
-    mesh.feature_level.clear();
-    mesh.kill(0);
-    mesh.start(0);
-    CHECK(mesh.until([&] { return mesh.is_repaired() && mesh.is_healthy(); }, 60'000));
-    CHECK(mesh.view_of(mesh.following).log == log);
 }
 
 TEST_CASE("the scrub keeps to its rate and pauses between passes", "[broker_repair]") {

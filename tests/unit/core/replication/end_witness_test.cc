@@ -10,9 +10,8 @@ TEST_CASE("a recovery goes on behind a group's offset that no replica has heard 
         return MeshShell::error(mesh.ask(node, request)) == ErrorCode::ok;
     };
     const auto commit = [&](std::size_t node, std::string_view group, std::uint64_t offset) {
-        REQUIRE(mesh.until([&] {
-            return is_ok(node, CommitOffsetsRequest{group, "", 0, {{"t", {}, Offset{offset}}}});
-        }));
+        REQUIRE(
+            mesh.until([&] { return is_ok(node, CommitOffsetsRequest{group, "", 0, {{"t", {}, Offset{offset}}}}); }));
     };
     REQUIRE(mesh.until([&] { return body_of<ClusterInfoResponse>(mesh.ask(0, ClusterInfoRequest{})).voters >= 3; }));
     REQUIRE(is_ok(0, CreateTopicRequest{"t", 1, 2, {{"min_insync", "1"}}}));

@@ -1,5 +1,4 @@
 // Requests that arrive late, and transactions whose records are to be dropped, on three nodes.
-#include "node/core/base/feature_level.h"
 #include "node/core/base/mesh_limits.h"
 #include "node/core/requests/forwarding/forward_fence.h"
 #include "node/core/requests/sender_order.h"
@@ -16,7 +15,6 @@ ProduceRequest plain_record(std::string_view topic) {
 class LateMesh : public ThreeNodes {
   public:
     LateMesh() {
-        for (std::size_t i = 0; i < 3; ++i) REQUIRE(until([&] { return node(i).agreed_level >= kFeatureLevel3; }));
         REQUIRE(settle(CreateTopicRequest{"solo", 1, 1, {}}) == ErrorCode::ok);
         pass(100);
         while (!view(solo_at, "solo").value().is_kept) ++solo_at;
@@ -107,14 +105,13 @@ TEST_CASE("a forwarded request has no effect once its client was told to retry",
     CHECK(mesh.error(mesh.ask(via, plain_record("solo"))) == ErrorCode::ok);
 }
 
-TEST_CASE("a forwarded request is fenced before a new mesh has agreed on its level", "[late_requests]") {
+TEST_CASE("a forwarded request is fenced in a mesh that has just formed", "[late_requests]") {
     ThreeNodes mesh;
     REQUIRE(mesh.error(mesh.ask(0, CreateTopicRequest{"solo", 1, 1, {}})) == ErrorCode::ok);
     mesh.pass(100);
     std::size_t target = 0;
     while (!mesh.view(target, "solo").value().is_kept) ++target;
     const std::size_t via = (target + 1) % 3;
-    REQUIRE(mesh.node(via).agreed_level < kFeatureLevel3);
     mesh.paused.insert(target);
     CHECK(mesh.error(mesh.ask(via, plain_record("solo"))) == ErrorCode::timed_out);
     mesh.paused.clear();

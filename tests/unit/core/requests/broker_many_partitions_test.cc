@@ -1,7 +1,6 @@
 // produce_many and fetch_many, on one node and through a mesh.
 #include <set>
 
-#include "node/core/base/feature_level.h"
 #include "node/core/requests/many/part_batches.h"
 #include "tests/unit/core/support/secured_mesh.h"
 
@@ -29,6 +28,7 @@ struct ManyProduce {
 
 std::vector<NamedPartition> first_partitions(std::uint32_t count, std::string_view topic = "t") {
     std::vector<NamedPartition> partitions;
+    partitions.reserve(count);
     for (std::uint32_t i = 0; i < count; ++i) partitions.push_back({topic, {i}});
     return partitions;
 }

@@ -326,7 +326,7 @@ class MeshShell {
         Node& node = nodes_[i];
         Effects effects;
         node.broker->take_effects(now_at(i), effects);
-        node.agreed_level = effects.feature_level;
+        node.agreed_level = agreed_feature_level(*node.broker);
         for (const Remark& remark : effects.remarks) {
             node.remarks.push_back(remark);
             if (!remark.is_last) continue;

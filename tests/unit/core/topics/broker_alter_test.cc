@@ -56,16 +56,4 @@ TEST_CASE("added partitions go to the nodes that joined later, and are led at on
     CHECK(led == std::map<std::string, int>{{"a", 2}, {"b", 2}, {"c", 2}});
 }
 
-TEST_CASE("a topic keeps its shape while a node of release 0.1 is a member", "[broker_alter]") {
-    AlteredMesh mesh(3, 0);
-    for (std::size_t i = 0; i < 3; ++i) {
-        mesh.feature_level[i] = kFirstFeatureLevel;
-        mesh.start(i);
-    }
-    mesh.create({"t", 1, 2, {}});
-    CHECK_THAT(mesh.alter({{"partitions", "2"}}), Catch::Contains("upgraded"));
-    CHECK_THAT(mesh.alter({{"replicas", "3"}}), Catch::Contains("upgraded"));
-    CHECK(mesh.alter({{"retention", "1h"}, {"partitions", "1"}, {"replicas", "2"}}).empty());
-}
-
 }  // namespace sedge::node

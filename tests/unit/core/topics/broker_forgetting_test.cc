@@ -129,19 +129,4 @@ TEST_CASE("an only voter on a backup from before a round keeps the living topics
     if (!is_peer_late) CHECK(!mesh.view(0, "gone"));
 }
 
-TEST_CASE("nothing is forgotten while a node of release 0.1 is a member", "[broker_forgetting]") {
-    MeshShell mesh(2, 0);
-    mesh.feature_level = {{0, kFirstFeatureLevel}, {1, kFirstFeatureLevel}};
-    mesh.start(0);
-    mesh.start(1);
-    mesh.pass(2'000);
-    mesh.kill(0);
-    mesh.feature_level.erase(0);
-    mesh.start(0);
-    mesh.pass(3'000);
-    churn_topics(mesh, 0, kEnoughForRound);
-    mesh.pass(2'000);
-    CHECK(stored_registers(mesh, 0) >= kEnoughForRound);
-}
-
 }  // namespace sedge::node

@@ -318,16 +318,6 @@ TEST_CASE("a bad move is refused before anything changes", "[broker_moves]") {
     CHECK(mesh.description().placement.version == 0);
 }
 
-TEST_CASE("nothing moves while a node of the first release is in the mesh", "[broker_moves]") {
-    MeshShell mesh(2, 0);
-    mesh.feature_level[0] = kFirstFeatureLevel;
-    mesh.start(0);
-    mesh.start(1);
-    mesh.pass(3'000);
-    REQUIRE(MeshShell::error(mesh.ask(1, create_request("t"))) == ErrorCode::ok);
-    CHECK_THAT(message_of(mesh.ask(1, MovePartitionRequest{"t", {}, {"b"}})), Catch::Contains("0.2"));
-}
-
 TEST_CASE("a user is shown only the moves of the topics that it may see", "[broker_moves]") {
     SecuredMesh mesh(3);
     mesh.pass(3'000);

@@ -124,9 +124,8 @@ TEST_CASE("a drain outlives the node that began it, and a rebalance after its un
 TEST_CASE("five nodes shrink to one, which keeps the records and the groups", "[broker_retire]") {
     RetiringMesh mesh(5);
     mesh.create("t", 2, 1);
-    REQUIRE(mesh.soon([&] {
-        return MeshShell::error(mesh.ask(0, CommitOffsetsRequest{"g", "", 0, {}, false})) == ErrorCode::ok;
-    }));
+    REQUIRE(mesh.soon(
+        [&] { return MeshShell::error(mesh.ask(0, CommitOffsetsRequest{"g", "", 0, {}, false})) == ErrorCode::ok; }));
     for (std::size_t i = 0; i < 4; ++i) {
         const std::string name = mesh.node(i).name;
         mesh.moves(i, RemoveNodeRequest{name});
@@ -250,7 +249,7 @@ TEST_CASE("the majority rebuilds what it can of an absent node, and the minority
     CHECK_FALSE(mesh.has_logged(0, "replicas_rebuilding"));
 }
 
-TEST_CASE("a dead node of release 0.1 can be removed, which lets the feature level rise", "[broker_retire]") {
+TEST_CASE("a dead node of the last release can be removed, which lets the feature level rise", "[broker_retire]") {
     MeshShell mesh(3, 0);
     const auto restart_upgraded = [&mesh](std::size_t i) {
         mesh.kill(i);
@@ -258,23 +257,21 @@ TEST_CASE("a dead node of release 0.1 can be removed, which lets the feature lev
         mesh.start(i);
         mesh.pass(3'000);
     };
-    for (std::size_t i = 0; i < 3; ++i) mesh.feature_level[i] = kFirstFeatureLevel;
+    for (std::size_t i = 0; i < 3; ++i) mesh.feature_level[i] = kOldestFeatureLevel;
     for (std::size_t i = 0; i < 3; ++i) mesh.start(i);
     mesh.pass(3'000);
     REQUIRE(MeshShell::error(mesh.ask(0, CreateTopicRequest{"t", 3, 2, {}})) == ErrorCode::ok);
     restart_upgraded(0);
     restart_upgraded(1);
-    CHECK_THAT(body_of<ErrorResponse>(mesh.ask(0, RemoveNodeRequest{"c"})).status.message,
-               Contains("upgrade sedged on c"));
     mesh.kill(2);
     mesh.pass(1'000);
-    CHECK(MeshShell::error(mesh.ask(0, RebalanceRequest{})) == ErrorCode::invalid_config);
+    CHECK(mesh.node(0).agreed_level == kOldestFeatureLevel);
     REQUIRE(MeshShell::error(mesh.ask(0, RemoveNodeRequest{"c"})) == ErrorCode::ok);
     REQUIRE(mesh.until([&] { return std::ranges::count(mesh.node(1).remarks, "node_removed", &Remark::event) == 1; }));
-    CHECK(MeshShell::error(mesh.ask(0, RebalanceRequest{})) == ErrorCode::ok);
+    CHECK(mesh.until([&] { return mesh.node(0).agreed_level == kNewestFeatureLevel; }));
     mesh.start(2);
-    REQUIRE(mesh.until([&] { return !mesh.runs(2); }, 30'000));
-    CHECK_THAT(mesh.node(2).last_words, Contains("was removed"));
+    CHECK(mesh.until([&] { return std::ranges::count(mesh.node(2).remarks, kRemovedEvent, &Remark::event) > 0; },
+                     30'000));
 }
 
 // Mesh seed 7947.

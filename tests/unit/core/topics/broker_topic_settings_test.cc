@@ -66,22 +66,4 @@ TEST_CASE("groups and transactions wait for min_insync replicas of their topic",
     CHECK(MeshShell::error(settled_answer(mesh, at, commit)) == ErrorCode::ok);
 }
 
-TEST_CASE("max_compaction_lag needs every node at feature level 3", "[broker_topic_settings]") {
-    MeshShell mesh(2, 0);
-    mesh.feature_level[0] = kFeatureLevel2;
-    for (const std::size_t i : {0U, 1U}) mesh.start(i);
-    REQUIRE(mesh.until([&] {
-        return MeshShell::error(mesh.ask(0, CreateTopicRequest{"t", 1, 2, {{"cleanup", "compact"}}})) == ErrorCode::ok;
-    }));
-    const auto alter = [&mesh](std::string_view value) {
-        return MeshShell::error(settled_answer(mesh, 1, AlterTopicRequest{"t", {{"max.compaction.lag.ms", value}}}));
-    };
-    CHECK(alter("9223372036854775807") == ErrorCode::ok);
-    CHECK(alter("60000") == ErrorCode::invalid_config);
-    mesh.kill(0);
-    mesh.feature_level.clear();
-    mesh.start(0);
-    CHECK(mesh.until([&] { return alter("60000") == ErrorCode::ok; }));
-}
-
 }  // namespace sedge::node

@@ -87,8 +87,9 @@ std::size_t racks_used(const Layout& layout, const Layout::Replicas& replicas) {
     return racks.size();
 }
 
-std::vector<std::size_t> per_node(const Layout& layout, std::size_t Layout::Load::*what) {
+std::vector<std::size_t> per_node(const Layout& layout, std::size_t Layout::Load::* what) {
     std::vector<std::size_t> counts;
+    counts.reserve(layout.nodes().size());
     for (std::size_t node = 0; node < layout.nodes().size(); ++node) counts.push_back(layout.load(node).*what);
     return counts;
 }

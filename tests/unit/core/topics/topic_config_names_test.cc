@@ -45,16 +45,14 @@ TEST_CASE("the keys of compaction have Kafka's spellings too", "[topic_config_na
     CHECK(topic_config_with("message.timestamp.type", "LogAppendTime").stamps_time);
 }
 
-TEST_CASE("release 0.1 meets a new key only in a topic that needs feature level 2", "[topic_config_names]") {
+TEST_CASE("a description lists the rarer settings once they are set", "[topic_config_names]") {
     CHECK(config_pairs({}).size() == 6);
-    CHECK(setting_of_level({}, 2) == nullptr);
     for (const auto& [key, value] : {std::pair{"cleanup", "compact"},
                                      {"cleanup", "compact,delete"},
                                      {"timestamps", "append"},
                                      {"compaction_lag", "1m"},
                                      {"tombstone_retention", "0"}}) {
         const TopicConfig config = topic_config_with(key, value);
-        CHECK(setting_of_level(config, 2) != nullptr);
         TopicConfig decoded;
         for (const auto& each : config_pairs(config)) REQUIRE(set_config(decoded, each.first, each.second).ok());
         CHECK(decoded == config);

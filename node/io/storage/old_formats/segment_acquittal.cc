@@ -1,4 +1,4 @@
-#include "node/io/storage/segment/segment_acquittal.h"
+#include "node/io/storage/old_formats/segment_acquittal.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "node/io/storage/segment/segment_succession.h"
+#include "node/io/storage/old_formats/segment_succession.h"
 
 #include <algorithm>
 
