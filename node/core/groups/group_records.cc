@@ -1,6 +1,7 @@
 #include "node/core/groups/group_records.h"
 
 #include <algorithm>
+#include <ranges>
 #include <optional>
 #include <vector>
 
@@ -192,11 +193,13 @@ void count_partition(PartitionCounts& counts, const PartitionId& id) {
 }
 
 // The first assignment of a topic covers all its partitions. Topics without a reader or a commit are forgotten.
-void note_assigned_topics(ConsumerGroup& group) {
+// `are_new`: the group has already subscribed in this way before the topics came, so all their records are new to it.
+void note_assigned_topics(ConsumerGroup& group, bool are_new) {
     PartitionCounts assigned;
     for (const auto& [id, member] : group.members.by_id)
         for (const GroupMember::Partitions* held : {&member.assigned, &member.letting_go})
             for (const auto& [partition, since] : *held) count_partition(assigned, partition);
+    if (are_new) std::ranges::fill(assigned | std::views::values, 0);
     std::erase_if(group.first_partitions,
                   [&](const auto& each) { return !assigned.contains(each.first) && !group.has_commits_in(each.first); });
     if (group.members.count_kafka_members() == 0) group.first_partitions.merge(assigned);  // those choose their start by themselves
@@ -206,9 +209,18 @@ void note_pattern(ConsumerGroup& group, std::string_view text) {
     if (text.find('*') != std::string_view::npos && group.patterns.size() < kMaxKeptPatterns) group.patterns.emplace(text);
 }
 
+bool has_subscribed_to(const ConsumerGroup& group, const GroupMembers& members) {
+    std::set<std::string_view> known(group.patterns.begin(), group.patterns.end());
+    for (const auto& [id, member] : group.members.by_id) known.insert(member.topics.begin(), member.topics.end());
+    return std::ranges::all_of(members.by_id | std::views::values, [&known](const GroupMember& member) {
+        return std::ranges::all_of(member.topics, [&known](std::string_view text) { return known.contains(text); });
+    });
+}
+
 void set_members(ConsumerGroup& group, GroupMembers members) {
+    const bool are_topics_new = !group.patterns.empty() && has_subscribed_to(group, members);
     group.members = std::move(members);
-    note_assigned_topics(group);
+    note_assigned_topics(group, are_topics_new);
     if (group.members.by_id.empty()) return;
     group.patterns.clear();
     for (const auto& [id, member] : group.members.by_id)
@@ -375,6 +387,7 @@ bool apply_group_record(ConsumerGroups& groups, std::string_view name, ByteView 
             for (const PartitionId& id : *ids) {
                 group.erase_offset(id);
                 group.first_partitions.erase(id.topic);
+                if (group.members.by_id.empty()) group.patterns.clear();
             }
             break;
         }
