@@ -58,6 +58,7 @@ class RestoreRun {
     void restore_mqtt(bool with_rules);
     void restore_retained_of_topics();
     void finish_topics();
+    bool has_zmq_entry(const std::string& name);
     void restore_zmq_entries();
     void restore_site_expectations();
 
@@ -313,17 +314,24 @@ void RestoreRun::finish_topics() {
     });
 }
 
+bool RestoreRun::has_zmq_entry(const std::string& name) {
+    const Reply listed = mesh_.call({}, ListZmqEntriesRequest{.stored_only = true});
+    return listed.status.ok() && std::ranges::any_of(std::get<ZmqEntriesResponse>(listed.body).entries,
+                                                     [&](const ZmqEntryInfo& each) { return each.entry.name == name; });
+}
+
 void RestoreRun::restore_zmq_entries() {
     for (const ZmqDefinition& each : manifest_.zmq_entries) {
         const RequestBody request =
             each.connects ? RequestBody(RestoreZmqEntryRequest{each}) : AddZmqEntryRequest{each};
         const Status status = mesh_.call({}, request).status;
         const std::string subject = "the ZeroMQ entry '" + each.name + "' ";
-        // The mesh has other nodes, other keys or a newer entry of this name, or is too old to pause an entry.
-        if (status.code == ErrorCode::invalid_config || is_not_offered(status)) {
-            report_.advise(subject + "is not restored: " + status.message + ". It was: " + command_of(each));
-        } else if (!status.ok()) {
-            report_.problem(subject + "is not restored", status);
+        if (status.ok()) continue;
+        std::string text = subject + "is not restored: " + status.message + ". It was: " + command_of(each);
+        if (status.code == ErrorCode::invalid_config && has_zmq_entry(each.name)) {
+            report_.advise(std::move(text));
+        } else {
+            report_.problem(text + "; --no-zmq leaves out the entries");
         }
     }
     if (std::ranges::none_of(manifest_.zmq_entries, &ZmqDefinition::connects)) return;

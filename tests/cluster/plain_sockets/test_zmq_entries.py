@@ -161,7 +161,8 @@ def test_a_restore_brings_the_entries_and_all_frames(new_node, sockets, tmp_path
     sedge = Sedge(new_node("new").start())
     sedge.run("restore", tmp_path / "backup", "--no-zmq")
     assert not sedge.json("zmq", "list")["entries"]
-    assert b"sedge zmq add in --in --socket rep" in sedge.run("restore", tmp_path / "backup", "--skip-occupied").stderr
+    done = sedge.run("restore", tmp_path / "backup", "--skip-occupied", ok=False)
+    assert done.returncode == 5 and b"sedge zmq add in --in --socket rep" in done.stderr
     assert ask(sockets.open(zmq.REQ, back), b"next") == frames
 
 
