@@ -70,6 +70,10 @@ HttpResponse needs_tls(const HttpPolicy& policy, const HttpHead& head) {
 
 }  // namespace
 
+bool may_be_rebound(const HttpPolicy& policy, const HttpPeer& peer, const HttpHead& head) {
+    return peer.is_loopback && head.field("host") && check_host(policy, peer, head);
+}
+
 std::optional<HttpResponse> check_access(const HttpPolicy& policy, const HttpPeer& peer, const HttpHead& head) {
     using Api = HttpPolicy::Api;
     if (!peer.is_loopback && policy.api == Api::local) {

@@ -58,6 +58,9 @@ struct HttpPeer {
 // The response that refuses the request; nullopt if it may go on.
 std::optional<HttpResponse> check_access(const HttpPolicy& policy, const HttpPeer& peer, const HttpHead& head);
 
+// True if a page of another site may have sent the request, by rebinding its own DNS name to this machine.
+bool may_be_rebound(const HttpPolicy& policy, const HttpPeer& peer, const HttpHead& head);
+
 // Tells browsers not to frame the response, guess its type or give it to another site.
 void add_browser_guards(HttpResponse& response);
 

@@ -59,6 +59,7 @@ class HttpSession {
     std::string_view user() const { return verified_ ? std::string_view(verified_->user) : std::string_view(); }
     // Whether the present request has logged in. A proxy may send a stranger's request after a user's.
     bool is_request_of_user() const { return credentials_ && credentials_ == verified_; }
+    bool is_request_of_other_site() const { return may_be_rebound(policy_, peer_, head()); }
     bool is_waiting_for_node() const { return state_ == State::login || state_ == State::call; }
     std::size_t buffered_bytes() const;
 

@@ -111,7 +111,13 @@ void HttpConnection::write_piece() {
 
 gateway::HttpResponse HttpConnection::monitoring_page(std::string_view path) {
     has_memory();  // these pages are never refused, but clients that do not read them are closed
-    if (!http_.policy().monitors_by_user()) return http_.board().answer(path, now_ms());
+    if (!http_.policy().monitors_by_user()) {
+        const bool is_open = http_.policy().monitoring == gateway::HttpPolicy::Monitoring::open;
+        const bool sees_names = is_open || !session_->is_request_of_other_site();
+        if (!sees_names && path == "/metrics")
+            return {403, "text/plain", "this is no name of the node; if it should be, give it with --http-host\n"};
+        return http_.board().answer(path, now_ms(), {sees_names});
+    }
     return http_.board().answer(path, now_ms(), session_->is_request_of_user() ? viewer_ : Viewer{});
 }
 

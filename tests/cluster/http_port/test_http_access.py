@@ -236,6 +236,20 @@ def test_monitoring_shows_a_stranger_the_status_and_no_names(secured, admin):
     wait_until(lambda: 'topic="closed"' in pages(Api(secured)), "everybody sees the names")
 
 
+def test_a_page_that_rebinds_its_name_gets_no_names_from_an_open_node(new_node):
+    node = new_node()
+    node.environment.pop("SEDGE_HTTP_MONITORING", None)
+    Sedge(node.start()).run("topic", "create", "recipes")
+
+    def metrics_for(host):
+        with closing(http.client.HTTPConnection(*http_address(node))) as connection:
+            connection.request("GET", "/metrics", headers={"Host": host})
+            return connection.getresponse().read()
+
+    wait_until(lambda: b"recipes" in metrics_for("localhost"), "the metrics name the topic")
+    assert b"--http-host" in metrics_for("other.example") and b"recipes" not in metrics_for("other.example")
+
+
 def test_monitoring_can_be_guarded_and_both_parts_turned_off(secured):
     options = secured.options
     secured.options = [*options, "--http-monitoring", "guarded", "--http-api", "off"]
