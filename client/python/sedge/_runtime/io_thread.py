@@ -6,16 +6,16 @@ application's thread, or its own event loop, is busy.
 
 from __future__ import annotations
 
-import _thread
 import asyncio
 import math
 import os
 from collections.abc import Callable, Coroutine
 from time import monotonic
-from typing import Any, Protocol, TypeVar
+from typing import Any, Protocol
 
 from ..errors import ClosedError
 from .event_loop import new_event_loop
+from .lock import SignalSafeLock
 from .logs import echo_thread_ids, log_relay
 from .pacing import Signal, spawn
 from .promise import Job, Promise
@@ -27,8 +27,6 @@ from .threads import (
     start_native_thread,
     thread_id,
 )
-
-T = TypeVar("T")
 
 _running: set[IoThread] = set()
 
@@ -68,9 +66,9 @@ class IoThread:
         self.ended: Promise[None] = Promise()
 
     def _make_lock(self) -> None:
-        self.lock = _thread.RLock()  # type: ignore[attr-defined]  # gevent replaces threading.RLock, but not this
+        self.lock = SignalSafeLock()
         """Guards what the application shares with this thread. Reentrant for signal handlers and finalizers."""
-        self.is_locked_by_caller: Callable[[], bool] = self.lock._is_owned
+        self.is_locked_by_caller: Callable[[], bool] = self.lock._is_owned  # type: ignore[attr-defined]
 
     def start(self, service: Service, cleanups: list[Callable[[], None]]) -> None:
         """The cleanups run last on the thread, and free the sockets."""
@@ -98,7 +96,7 @@ class IoThread:
             return ClosedError(f"this {self._name} was created before fork(); create a new one in the child process")
         return ClosedError(f"the {self._name} is closed")
 
-    def submit(self, work: Coroutine[Any, Any, T]) -> Job[T]:
+    def submit[T](self, work: Coroutine[Any, Any, T]) -> Job[T]:
         """Runs a coroutine on the thread. The job is cancelled if the thread ends first."""
         with self.lock:
             if self._is_closing:
@@ -108,7 +106,7 @@ class IoThread:
             self._loop.call_soon_threadsafe(job.start)
             return job
 
-    def result_of(self, job: Job[T]) -> T:
+    def result_of[T](self, job: Job[T]) -> T:
         """Requires a job that is done."""
         if job.value.cancelled():
             raise self.closed_error()
