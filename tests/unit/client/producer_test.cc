@@ -350,12 +350,19 @@ TEST_CASE("compressed batches arrive", "[producer]") {
     CHECK(broker.values("t") == values);
 }
 
+// The destructor waits as long as a delivery may take.
+ProducerOptions closing_soon() {
+    ProducerOptions options = small_batches();
+    options.delivery_timeout_ms = 3'000;
+    return options;
+}
+
 TEST_CASE("closing a producer reports what is open", "[producer]") {
     test::FakeBroker broker;
     broker.add_topic("t", 1);
     std::future<Delivery> answer;
     {
-        Producer producer(to(broker), small_batches());
+        Producer producer(to(broker), closing_soon());
         REQUIRE(producer.submit({.topic = "t", .value = as_bytes("first")}).get().status.ok());
         broker.hold = true;
         answer = producer.submit({.topic = "t", .value = as_bytes("second")});
@@ -369,7 +376,7 @@ TEST_CASE("what a callback sends again while the producer closes is refused, or 
     std::size_t accepted = 0, reported = 0;
     std::function<void(const Delivery&)> again;  // outlives the producer, which calls it to its end
     {
-        Producer producer(to(broker), small_batches());
+        Producer producer(to(broker), closing_soon());
         REQUIRE(producer.submit({.topic = "t", .value = as_bytes("first")}).get().status.ok());
         broker.hold = true;
         again = [&](const Delivery&) {
