@@ -48,7 +48,7 @@ def test_power_cut_of_all_with_one_older_disk(new_node, tmp_path, role):
 def test_late_replica_sets_its_records_aside(new_node):
     """The leader's copy ends early, and its follower returns only after the wait."""
     mesh = Mesh(new_node, 3, options=["--isr-wait", "3s"]).start()
-    mesh.wait_for_feature_level()  # level 1 has no mark for an unclean election
+    mesh.wait_for_feature_level()
     mesh.create_topic("t", replicas=2)
     leader = mesh.leader("t")
     follower = mesh.named(next(name for name in mesh.partition("t")["isr"] if name != leader.options[1]))

@@ -27,7 +27,7 @@ void MeshChecks::observe_idle_traffic(node::PeerKind kind) {
 }
 
 void MeshWorld::check_idle_mesh() {
-    if (!world_.may_go_quiet) return;  // a single node, or feature level 1
+    if (!world_.may_go_quiet) return;  // a single node
     world_.clients.clear();
     const std::uint64_t deadline_us = world_.clock.now_us() + kQuietWithinUs;
     while (world_.clock.now_us() < world_.last_per_partition_us + kQuietForUs) {

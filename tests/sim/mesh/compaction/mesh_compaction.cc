@@ -14,7 +14,7 @@ constexpr std::uint64_t kCompactionSeed = 0x636f6d70;
 
 }  // namespace
 
-// A quarter of the mixed worlds has a compacted topic, unless their nodes may never reach feature level 2.
+// A quarter of the mixed worlds has a compacted topic.
 void MeshWorld::make_compaction() {
     const bool is_chosen = &world_.scenario == &mixed_scenario() && (world_.options.seed + 1) % 8 < 2;
     if (!world_.scenario.has_compaction && !is_chosen) return;

@@ -131,7 +131,7 @@ TEST_CASE("two survivors that force at once begin one generation", "[broker_quor
 
 TEST_CASE("of two parts that were both forced, one stops and says why", "[broker_quorum]") {
     ThreeNodes mesh;
-    mesh.pass(4'000);  // until the mesh has feature level 2
+    mesh.pass(4'000);  // until the mesh has agreed on its feature level
     mesh.kill(2);
     isolate_node(mesh, 0, 3);
     REQUIRE(MeshShell::error(mesh.ask(0, ForceQuorumRequest{true})) == ErrorCode::ok);

@@ -71,7 +71,7 @@ class LinkedMesh : public SecuredMesh {
         wait_for_voters(static_cast<std::uint32_t>(count - (1 - count % 2)));
         const RequestBody probe = DeleteLinkRequest{"none"};
         for (std::size_t i = 0; i < count; ++i) {
-            REQUIRE(until([&] { return error(ask(i, probe)) == ErrorCode::unknown_link; }));  // needs feature level 2
+            REQUIRE(until([&] { return error(ask(i, probe)) == ErrorCode::unknown_link; }));
         }
     }
 
