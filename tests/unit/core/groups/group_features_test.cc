@@ -138,6 +138,7 @@ TEST_CASE("metadata is bounded over all groups", "[group_features]") {
     const std::string longest(limits::kMaxCommitMetadataBytes, 'x');
     CHECK(node.error_of(commits("", 0, {{"t", {}, Offset{1}, {}, longest + "x"}})) == ErrorCode::record_too_large);
     std::vector<GroupOffset> all;
+    all.reserve(10);
     for (std::uint32_t i = 0; i < 10; ++i) all.push_back({"t", PartitionIndex{i}, Offset{1}, {}, longest});
     CHECK(node.error_of(commits("", 0, all)) == ErrorCode::record_too_large);
     for (const GroupOffset& each : all) REQUIRE(node.error_of(commits("", 0, {each})) == ErrorCode::ok);
