@@ -33,6 +33,7 @@ TopicCopy::TopicCopy(const LinkRoute& route, const ListedTopic& source, std::uin
       pair_(std::make_shared<TopicPair>(TopicPair{source.name, source.id, route.target_of(source.name)})),
       look_(route.source.channel),
       pairing_(route.receiver.channel),
+      first_record_(route.source.channel),
       look_trouble_(route.tuning),
       pairing_trouble_(route.tuning) {
     pair_->older_partitions = older_partitions;
@@ -56,6 +57,7 @@ void TopicCopy::on_listed(const ListedTopic& source) {
 void TopicCopy::on_disconnect() {
     look_.cancel();
     pairing_.cancel();
+    first_record_.cancel();
     for (const auto& copy : partitions_) copy->on_disconnect();
 }
 
@@ -86,8 +88,9 @@ void TopicCopy::poll(Moment& moment, bool is_connected, const Periods& periods) 
             look_trouble_.is_failing() || is_look_due(moment, is_watched, periods.source_ms))
             describe_source();
     }
-    if (is_connected && !partitions_.empty() && !pairing_.is_pending() && may_pair(moment, periods.target_ms))
-        describe_target();
+    if (!is_connected || partitions_.empty() || pairing_.is_pending() || !may_pair(moment, periods.target_ms)) return;
+    if (!waits_for_records()) return describe_target();
+    if (route_.is_pull() && !first_record_.is_pending()) await_first_record();
 }
 
 // --- The source ---
@@ -172,11 +175,34 @@ bool TopicCopy::may_pair(Moment& moment, std::uint64_t period_ms) {
                                       "': " + (name.ok() ? "names that begin with __ are internal" : name.message));
         return false;
     }
-    return !waits_for_records();
+    return true;
 }
 
 // Two links with patterns and templates would otherwise create topics for each other without end.
 bool TopicCopy::waits_for_records() const { return is_source_empty_ && repeats_template(route_, pair_->source); }
+
+// No partition is fetched without a target, and an idle far side is not described again.
+void TopicCopy::await_first_record() {
+    const std::uint64_t wait_ms = route_.source.is_watched ? route_.tuning.audit_ms : route_.tuning.long_poll_ms;
+    FetchManyRequest request;
+    request.max_bytes = 1;
+    request.max_wait_ms = pairing_trouble_.is_failing() ? 0 : static_cast<std::uint32_t>(wait_ms);  // ends the stall
+    request.as_stored = true;
+    request.cut = route_.link.compression;
+    for (const auto& copy : partitions_) request.partitions.push_back({pair_->source, copy->index(), Offset{}, 1});
+    first_record_.start(request, [this](const Reply& reply) {
+        Status status = reply.status();
+        if (const auto* response = std::get_if<FetchManyResponse>(&reply.body)) {
+            for (const FetchedPart& part : response->partitions) {
+                if (part.error != ErrorCode::ok) status = {part.error, part.message};
+                is_source_empty_ = is_source_empty_ && part.end == Offset{};
+            }
+        }
+        if (status.ok()) return pairing_trouble_.on_success();
+        pair_->description_wanted = pair_->descriptions_asked + 1;
+        pairing_trouble_.on_error(reply.now_ms, route_.source.side, status);
+    });
+}
 
 void TopicCopy::describe_target() {
     pairing_.start(DescribeTopicRequest{pair_->target, Operation::write}, [this](const Reply& reply) {

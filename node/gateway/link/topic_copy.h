@@ -63,6 +63,7 @@ class TopicCopy {
     void on_source(std::uint64_t now_ms, const TopicInfo& source);
     void set_ancestors(TopicAncestors& known, const TopicInfo& topic);
     bool waits_for_records() const;
+    void await_first_record();
     bool may_pair(Moment& moment, std::uint64_t period_ms);
     void describe_target();
     void create_target(bool with_retention);
@@ -89,7 +90,7 @@ class TopicCopy {
     bool does_target_fit_ = false;
     std::uint32_t searched_partitions_ = 0;  // of the target, for cursors of partitions that the source lacks
     bool has_lost_growth_ = false;
-    RequestChannel::Call look_, pairing_;
+    RequestChannel::Call look_, pairing_, first_record_;
     Trouble look_trouble_, pairing_trouble_;
     std::optional<LinkStall> rival_stall_;
 };
