@@ -244,6 +244,11 @@ std::optional<ConsumerSession::Progress> ConsumerSession::progress(PartitionInde
     return progress;
 }
 
+Offset ConsumerSession::log_start(PartitionIndex index) const {
+    const auto found = partitions_.find(index);
+    return found != partitions_.end() && found->second.fetcher ? found->second.fetcher->log_start() : Offset{};
+}
+
 std::optional<Stall> ConsumerSession::stall() const {
     if (lookup_.stall()) return lookup_.stall();
     std::optional<Stall> oldest;

@@ -81,6 +81,8 @@ class ConsumerSession final : private PartitionFetcher::Owner {
     bool awaits_acknowledgement(const RecordTicket& ticket) const;
     // nullopt if the partition is not assigned, or its start is not known yet.
     std::optional<Progress> progress(PartitionIndex index) const;
+    // Where the partition's log began at its last fetch; 0 if it is not being fetched.
+    Offset log_start(PartitionIndex index) const;
 
     // Sends the fetches that are due. Call it after the methods above and after responses; returns when to call it at
     // the latest.

@@ -73,6 +73,7 @@ Status PartitionFetcher::on_fetched(const FetchResponse& response, const std::ve
     if (response.topic_id != partition_.topic && response.topic_id != TopicId{}) {
         return {ErrorCode::unknown_topic, "topic '" + std::string(topic_) + "' was recreated"};
     }
+    log_start_ = response.start;
     std::vector<FetchedBatch> batches;
     BatchCursor cursor(frames);
     while (cursor.next()) batches.push_back({cursor.header(), cursor.shared_bytes()});

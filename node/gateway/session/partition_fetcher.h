@@ -55,6 +55,8 @@ class PartitionFetcher {
     // Whether the last response reached the last stable offset. The next fetch is then a long poll.
     bool is_caught_up() const { return is_caught_up_; }
     bool has_position() const { return position_.has_value(); }
+    // The log's first offset, by the last response.
+    Offset log_start() const { return log_start_; }
     const Retry& retry() const { return retry_; }
 
   private:
@@ -76,6 +78,7 @@ class PartitionFetcher {
     std::optional<DivergenceSearch> search_;
     std::set<Epoch> read_epochs_;  // the highest few
     Epoch surviving_epoch_;        // of the last record that the search has found unchanged
+    Offset log_start_;
     bool is_caught_up_ = false;
 };
 

@@ -26,6 +26,7 @@ LastValues::LastValues(RequestChannel& channel) : hello_(channel) {
 }
 
 void LastValues::on_topic(const TopicLayout& layout) {
+    starts_.assign(layout.partitions, Offset{});
     if (std::exchange(layout_, layout).id == layout.id) return;
     values_.clear();
     bytes_ = 0;
@@ -55,6 +56,26 @@ std::vector<LastValues::Correction> LastValues::on_live() {
     }
     told_.clear();
     return corrections;
+}
+
+void LastValues::follow_starts(const ConsumerSession& consumer) {
+    bool has_moved = false;
+    for (std::uint32_t i = 0; i < starts_.size(); ++i) {
+        const Offset start = consumer.log_start(PartitionIndex{i});
+        has_moved = std::exchange(starts_[i], start) < start || has_moved;
+    }
+    if (!has_moved) return;
+    std::erase_if(values_, [this](const auto& each) {
+        if (!is_removed(each.second)) return false;
+        bytes_ -= bytes_of(each.first, each.second);
+        return true;
+    });
+}
+
+// A tombstone stays, since it may hide a value in another partition.
+bool LastValues::is_removed(const Value& value) const {
+    const std::uint32_t partition = value.sighting.partition.value;
+    return value.message && partition < starts_.size() && value.offset < starts_[partition];
 }
 
 std::size_t LastValues::bytes_of(std::string_view key, const Value& value) {
@@ -100,7 +121,7 @@ bool LastValues::add(std::uint64_t now_ms, const ConsumedRecord& consumed, const
     const bool is_news = is_live_ || (news != news_from_.end() && consumed.ticket.offset >= news->second);
     if (!record.key) return is_news;
     const std::string_view key = as_text(*record.key);
-    Value value{sighting_of(consumed.ticket.partition, record, origin),
+    Value value{sighting_of(consumed.ticket.partition, record, origin), consumed.ticket.offset,
                 record.value ? std::optional(message) : std::nullopt,
                 message.frames() == 1 ? key_delimiter_of(record).size() : 0};
     if (const auto known = values_.find(key); known != values_.end()) {
@@ -109,6 +130,7 @@ bool LastValues::add(std::uint64_t now_ms, const ConsumedRecord& consumed, const
         values_.erase(known);
     }
     if (is_news && !is_live_ && !stall_) told_.insert_or_assign(std::string(key), value);
+    if (is_removed(value)) return is_news;
     if (!record.value && !layout_.has_grown &&
         !is_stray_key(*record.key, layout_.partition_counts, value.sighting.partition))
         return is_news;

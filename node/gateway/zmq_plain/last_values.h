@@ -38,6 +38,8 @@ class LastValues {
     void start_over(std::map<PartitionIndex, Offset> news_from);
     // The topic has been read to its end. Returns what subscribers lack after start_over().
     std::vector<Correction> on_live();
+    // Forgets the values whose records a purge or retention has removed.
+    void follow_starts(const ConsumerSession& consumer);
     bool is_live() const { return is_live_; }
     // A deletion gets the shape of the message that it deletes, so that the same subscriptions match.
     OutgoingMessage message_for(const RecordView& record) const;
@@ -54,6 +56,7 @@ class LastValues {
   private:
     struct Value {
         KeySighting sighting;
+        Offset offset;
         std::optional<OutgoingMessage> message;  // none: a tombstone hides the key's former partitions
         std::size_t delimiter_bytes = 0;
     };
@@ -61,6 +64,7 @@ class LastValues {
 
     static std::size_t bytes_of(std::string_view key, const Value& value);
     static OutgoingMessage message_for(const RecordView& record, const Values& values);
+    bool is_removed(const Value& value) const;
     bool replaces(ByteView key, const KeySighting& one, const KeySighting& other) const;
 
     RequestChannel::Call hello_;
@@ -69,6 +73,7 @@ class LastValues {
     Values values_;
     Values told_;  // from start_over() until on_live(): what the subscribers have
     std::map<PartitionIndex, Offset> news_from_;
+    std::vector<Offset> starts_;  // of the partitions' logs
     std::size_t bytes_ = 0;
     std::optional<Stall> stall_;
     bool is_live_ = false;

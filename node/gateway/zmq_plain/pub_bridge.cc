@@ -31,6 +31,7 @@ PubBridge::PubBridge(RequestChannel& channel, PeerSocket& socket, const ZmqEntry
 std::uint64_t PubBridge::poll(std::uint64_t now_ms, std::uint64_t /*wall_ms*/) {
     const bool has_more = last_values_ && subscriptions_.receive(socket_);
     if (last_values_ && last_values_->is_live() && followed_rewinds_ != consumer_.counters().rewinds) start_over();
+    if (last_values_) last_values_->follow_starts(consumer_);
     const bool has_fetched_topic = last_values_ && !last_values_->is_live() && consumer_.has_reached_ends();
     std::uint64_t next_ms = publish_available(now_ms);
     if (has_fetched_topic && next_ms == kNeverMs) go_live();

@@ -93,6 +93,20 @@ TEST_CASE("last values go back with a log that has lost its end", "[late_subscri
           std::vector<Frames>{{"limit", "5"}, {"pump", "on"}, {"valve", "closed"}});
 }
 
+TEST_CASE("a new subscriber gets no last value that was purged", "[late_subscribers]") {
+    BridgedMesh world(1);
+    world.create_topic(1);
+    world.produce("pin", "4711");
+    FakeSocket& pub = add_publisher(world, "").socket;
+    REQUIRE(messages_for(world, pub, add_subscriber(pub, {"pin"})).size() == 1);
+    world.ask(PurgeRequest{kTopic});
+    const bool is_written = GENERATE(true, false);
+    if (is_written) world.produce("pump", "on");
+    world.pass(is_written ? 100 : 6'000);
+    CHECK(messages_for(world, pub, add_subscriber(pub, {""})) ==
+          (is_written ? std::vector<Frames>{{"pump", "on"}} : std::vector<Frames>{}));
+}
+
 TEST_CASE("no change is lost to a wrong clock right after a growth", "[late_subscribers]") {
     constexpr std::size_t kKeys = 40;
     BridgedMesh world(1);
