@@ -48,9 +48,9 @@ def assert_all_are(node, value):
     assert {api.request("GET", f"/topics/t/keys/{key}")[1] for key in KEYS} == {value.encode()}
 
 
-def assert_tombstones_hide_everything(node):
+def assert_tombstones_hide_everything(node, undeleted=KEYS):
     sedge, fresh = Sedge(node), [f"f{n}" for n in range(20)]
-    fill(sedge, "t", [(key, None) for key in KEYS + fresh] + [(f"last{n}", "v") for n in range(40)])
+    fill(sedge, "t", [(key, None) for key in undeleted + fresh] + [(f"last{n}", "v") for n in range(40)])
 
     def has_only_needed_tombstones():
         sedge.run("topic", "compact", "t")
@@ -267,3 +267,12 @@ def test_a_watch_that_is_behind_ends_with_the_last_values(node):
             assert {seen[key.encode()] for key in KEYS} == {b"last"}
         finally:
             watch.kill()
+
+
+def test_a_key_that_another_partitioner_deletes_stays_deleted(new_node):
+    node = with_kafka(new_node(), *QUICK_CLEANING).start()
+    Sedge(node).run("topic", "create", "t", "-p", "4", *COMPACTED)
+    set_all(node, "admit", timestamp_ms=1_700_000_000_000)
+    set_all_with_kcat(node, "", "-Z")
+    wait_unknown(node)
+    assert_tombstones_hide_everything(node, undeleted=[])

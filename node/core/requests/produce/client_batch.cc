@@ -120,8 +120,7 @@ Status check_sparse_end(Offset base, const BatchHeader& header) {
 }
 
 PartitionHistory counts_to_check(const TopicDescription& topic) {
-    const bool matters =
-        topic.partitions > 1 && (refuses_stray_keys(topic.config) || names_counts(topic.config.grown_from));
+    const bool matters = topic.partitions > 1 && (topic.config.compacts || names_counts(topic.config.grown_from));
     return matters ? partition_counts_of(topic.config.grown_from, topic.partitions) : PartitionHistory();
 }
 

@@ -316,9 +316,11 @@ Status ProduceService::check_key_place(Now now, const Topic& topic, const Produc
 
 void ProduceService::report_strays(const Call& call, const Topic& topic, const Partition& partition,
                                    const ClientBatch& batch) {
-    if (!names_counts(topic.description.config.grown_from)) return;
+    const bool has_grown = names_counts(topic.description.config.grown_from);
     const std::optional<CursorStep>& step = batch.extension.step;
-    if (batch.stray_key) strays_.on_stray(call.now, partition.id, *batch.stray_key, step.has_value());
+    if (batch.stray_key && (has_grown || !refuses_stray_keys(topic.description.config)))
+        strays_.on_stray(call.now, partition.id, *batch.stray_key, step.has_value());
+    if (!has_grown) return;
     const OriginTable* origins = partition.origins.get();
     if (step && origins != nullptr && origins->find(*step) == nullptr &&
         !origins->cursors_below(partition.end, step->mesh_id, step->topic).empty())
