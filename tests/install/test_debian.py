@@ -119,10 +119,7 @@ def test_first_cpp_program_of_the_guide(system):
     system.write("/home/operator1/main.cc", code_block("docs/guide/clients.md", "#include <sedge/sedge.h>"))
     # Debian 12 has no GCC 16, so this machine compiles the program with the installed files.
     flags = system.sh("pkg-config --cflags --libs sedge").split()
-    folders = [
-        f"-I{system.file('/usr/include')}",
-        *(f"-L{each.parent}" for each in system.file("/usr/lib").glob("*/libsedge.a")),
-    ]
+    folders = [f"-I{system.file('/usr/include')}", f"-L{system.file('/usr/lib')}"]
     home = system.file("/home/operator1")
     run("g++", "-std=c++20", "main.cc", *folders, *flags, "-static-libstdc++", "-static-libgcc", cwd=home)
     assert "71.5" in as_user(system, "./a.out").splitlines()
