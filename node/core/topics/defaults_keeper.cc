@@ -1,6 +1,7 @@
 #include "node/core/topics/defaults_keeper.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "node/core/base/health_kinds.h"
 #include "node/core/base/health_text.h"
@@ -23,7 +24,7 @@ bool DefaultsKeeper::has_earned_min_insync(const TopicDescription& topic) const 
     for (PartitionIndex index; index.value < topic.partitions; ++index.value) {
         if (replica_count(topic, index) < kAutomaticReplicas || is_moving(topic, index)) return false;
         const auto chosen = directory_.chosen_register({topic.id, index});
-        if (!chosen || std::ranges::count_if(chosen->isr, is_alive) < kAutomaticReplicas) return false;
+        if (!chosen || std::cmp_less(std::ranges::count_if(chosen->isr, is_alive), kAutomaticReplicas)) return false;
     }
     return true;
 }

@@ -66,7 +66,7 @@ bool lower_min_insync(TopicDescription& topic, const Survivors& survivors) {
     if (topic.config.min_insync == topic.config.required_replicas()) return false;
     for (PartitionIndex index; index.value < topic.partitions; ++index.value) {
         const auto holds = [&](const auto& each) { return keeps(topic, index, each.second); };
-        if (std::ranges::count_if(survivors.names, holds) >= kAutomaticReplicas) continue;
+        if (std::cmp_greater_equal(std::ranges::count_if(survivors.names, holds), kAutomaticReplicas)) continue;
         topic.config.min_insync = 1;
         return true;
     }
