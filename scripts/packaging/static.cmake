@@ -30,7 +30,7 @@ function(sedge_static_program program name)
         # Debian has no static PIE for armhf. A Raspberry Pi 5 runs 32-bit programs with pages of 16 KB.
         target_link_options(${target} PRIVATE -static LINKER:-z,max-page-size=65536)
     else()
-        target_link_options(${target} PRIVATE -static-pie)
+        target_link_options(${target} PRIVATE -static-pie LINKER:-z,pack-relative-relocs)
     endif()
     add_dependencies(static_programs ${target})
 endfunction()
