@@ -43,12 +43,20 @@ def command(*words: str) -> Linter:
     return run
 
 
+def changed_since(commit: str, paths: list[Path]) -> list[Path]:
+    """All of them if the checks have changed, or if this clone lacks the commit."""
+    done = subprocess.run(["git", "diff", "--name-only", commit, "--"], cwd=ROOT, capture_output=True, text=True)
+    changed = {ROOT / name for name in done.stdout.splitlines()}
+    return paths if done.returncode != 0 or ROOT / ".clang-tidy" in changed else sorted(changed.intersection(paths))
+
+
 def plan(paths: list[Path], options: argparse.Namespace) -> list[tuple[str, Linter, list[Path]]]:
     """Returns (name, linter, files) for each linter that has work to do."""
     cpp = [path for path in paths if path.suffix in (".h", ".cc")]
     c = [path for path in paths if path.suffix == ".c"]
     python = [path for path in paths if path.suffix == ".py"]
     python_source = [path for path in python if not path.is_relative_to(ROOT / "tests")]
+    untidied = changed_since(options.tidy_since, cpp) if options.tidy_since else cpp
     clang_format = ["clang-format-22", f"--style=file:{ROOT / '.clang-format'}"]
     # With --fix, ruff formats first, because its check reports long lines that formatting would shorten.
     steps = [
@@ -57,7 +65,7 @@ def plan(paths: list[Path], options: argparse.Namespace) -> list[tuple[str, Lint
         ("ruff check", command(RUFF, "check", "--output-format=concise", *(["--fix"] if options.fix else [])), python),
         ("mypy", command(MYPY, "--config-file=.mypy.ini"), python_source),
         ("shellcheck", command("shellcheck", "--format=gcc"), list(filter(is_shell_script, paths))),
-        ("clang-tidy", lambda files: run_clang_tidy(ROOT, files, options.jobs), [] if options.no_tidy else cpp),
+        ("clang-tidy", lambda files: run_clang_tidy(ROOT, files, options.jobs), [] if options.no_tidy else untidied),
     ]
     return [step for step in steps if step[2]]
 
@@ -71,6 +79,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("files", nargs="*", type=Path, metavar="FILE", help="files or folders (default: all)")
     parser.add_argument("--fix", action="store_true", help="let clang-format and ruff rewrite the files")
     parser.add_argument("--no-tidy", action="store_true", help="skip clang-tidy, the slowest linter")
+    parser.add_argument("--tidy-since", metavar="COMMIT", help="give clang-tidy only the files that differ from it")
     parser.add_argument("--jobs", type=int, default=1, help="clang-tidy processes (default: one for each core)")
     options = parser.parse_intermixed_args()
     for path in options.files:

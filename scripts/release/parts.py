@@ -49,6 +49,7 @@ def all_parts() -> Parts:
         **{f"soak.{work}": f"scripts/soak {work}" for work in SOAKS},
         "soak.keys": "scripts/soak killed restarted scaled --keys",
         "soak.links": "scripts/soak_links",
+        "lint": "scripts/lint",
         "long": "scripts/test --long",
         "upgrades": r"scripts/test ^compat\.",
         **{f"interop.{name}": f"scripts/interop {name}" for name in scenarios()},
