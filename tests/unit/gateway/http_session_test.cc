@@ -96,7 +96,6 @@ TEST_CASE("a malformed or oversized request is refused and ends the connection",
         {post + "Transfer-Encoding: gzip\r\n\r\n", 400},
         {kChunkedPost + "Content-Length: 3\r\n\r\n", 400},
         {kChunkedPost + "\r\n400001\r\n", 413},
-        {kChunkedPost + "\r\n1;" + filler, 431},
         {kChunkedPost + "\r\n0\r\n" + many_fields, 431},
     };
     for (const auto& [request, status] : cases) {
@@ -106,6 +105,15 @@ TEST_CASE("a malformed or oversized request is refused and ends the connection",
         CHECK(rig.take_response().value_or(SeenResponse{}).status == status);
         CHECK((rig.session.has_ended() && !rig.channel.has_request()));
     }
+}
+
+// Later versions of Beast have a limit of their own, and call such a line malformed.
+TEST_CASE("an endless size line of a chunk is refused and ends the connection", "[http_session]") {
+    HttpRig rig;
+    rig.send(kChunkedPost + "\r\n1;" + std::string(2 * http_limits::kMaxHeadBytes, 'a'));
+    const int status = rig.take_response().value().status;
+    CHECK((status == 431 || status == 400));
+    CHECK((rig.session.has_ended() && !rig.channel.has_request()));
 }
 
 TEST_CASE("a body is asked for only when the user is known", "[http_session]") {
