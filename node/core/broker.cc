@@ -70,8 +70,10 @@ void Broker::on_message(Now now, const ConnectionId& from, InboundMessage& messa
 
 void Broker::on_peer_message(Now now, InboundMessage& message) { parts_->peer_messages.on_message(now, message); }
 
-void Broker::on_peer_lost(Now now, NodeId peer) {
-    if (parts_->cluster.has_started()) parts_->cluster.membership().on_connection_lost(now.monotonic_ms, peer);
+void Broker::on_peer_lost(Now now, NodeId peer, LostConnections lost) {
+    if (!parts_->cluster.has_started()) return;
+    if (lost != LostConnections::bulk) parts_->cluster.membership().on_connection_lost(now.monotonic_ms, peer);
+    if (lost != LostConnections::control) parts_->forwarder.on_connection_lost(now, peer);
 }
 
 void Broker::on_stream_message(Now now, InboundMessage& message) { parts_->peer_messages.on_publication(now, message); }

@@ -29,6 +29,9 @@
 
 namespace sedge::node {
 
+// Of the connections to a peer. Records and forwarded requests use the bulk one.
+enum class LostConnections : std::uint8_t { all, control, bulk };
+
 class Catalogue;
 class AddressBoard;
 class LinkBoard;
@@ -61,7 +64,7 @@ class Broker {
     // From another node, see peer_envelope.h: the first frame is the header. What is no message of this mesh is dropped and counted.
     void on_peer_message(Now now, InboundMessage& message);
     // The connection to a peer broke. A hint: the peer is probed at once.
-    void on_peer_lost(Now now, NodeId peer);
+    void on_peer_lost(Now now, NodeId peer, LostConnections lost = LostConnections::all);
     // From a leader's stream port, see stream_messages.h.
     void on_stream_message(Now now, InboundMessage& message);
     // The stream port is bound, or `error` says why not. Nothing is published until it is bound.

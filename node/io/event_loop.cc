@@ -211,7 +211,9 @@ void EventLoop::look_aside() {
     if (peers_ == nullptr) return;
     peers_are_silent_ = false;
     must_ask_peers_ = true;
-    peers_->watch_links(now_.monotonic_ms, [this](NodeId node) { broker_.on_peer_lost(now_, node); });
+    peers_->watch_links(now_.monotonic_ms, [this](NodeId node, PeerLane lane) {
+        broker_.on_peer_lost(now_, node, lane == PeerLane::bulk ? LostConnections::bulk : LostConnections::control);
+    });
 }
 
 void EventLoop::begin_drain() {

@@ -120,7 +120,7 @@ Result<JoinAnswer> join_mesh(const JoinOptions& options, PeerTransport& peers, W
             tell_ms = now_ms + options.tell_every_ms;
             log_warning("still_joining", {{"members", listed(options.members)}, {"hint", joiner.hint()}});
         }
-        peers.watch_links(now_ms, [](NodeId) {});
+        peers.watch_links(now_ms, [](NodeId, PeerLane) {});
         if (joiner.is_locked_out()) return Status{ErrorCode::invalid_config, "cannot join: " + joiner.key_mismatch()};
         while (peers.receive(message)) {
             const auto envelope = message.frames() == 0 ? std::nullopt : decode_peer_envelope(message.bytes(0));

@@ -125,6 +125,10 @@ PeerTransport::Links::iterator PeerTransport::add_link(const Links::key_type& ke
 PeerTransport::Link* PeerTransport::link_to(const SendPeer& message, std::uint64_t now_ms) {
     const std::pair key{message.address, lane_of(message)};
     auto link = links_.find(key);
+    if (link != links_.end() && is_stale(link->second, now_ms)) {
+        names_.pass_over(message.address, link->second.endpoint);
+        drop(std::exchange(link, links_.end()));
+    }
     if (link == links_.end() || !link->second.dealer->is_connected()) {
         auto endpoint = names_.resolve(message.address, now_ms);
         if (link != links_.end() && endpoint && *endpoint != link->second.endpoint) {  // the host has moved
@@ -161,7 +165,7 @@ void PeerTransport::list_monitors() {
     for (const auto& [address, link] : links_) monitor_fds_.push_back(link.dealer->monitor_fd());
 }
 
-void PeerTransport::watch_links(std::uint64_t now_ms, const std::function<void(NodeId)>& lost) {
+void PeerTransport::watch_links(std::uint64_t now_ms, const std::function<void(NodeId, PeerLane)>& lost) {
     incoming_.maintain();
     for (auto at = links_.begin(); at != links_.end();) {
         Link& link = at->second;
@@ -169,12 +173,13 @@ void PeerTransport::watch_links(std::uint64_t now_ms, const std::function<void(N
             link.packer.restart();
             link.unconnected_since_ms = now_ms;
             ++counts_.connections_lost;
-            if (at->first.second != PeerLane::bulk) lost(link.node);  // all break when a process ends
+            lost(link.node, at->first.second);
         }
         if (link.dealer->is_connected() && std::exchange(link.held_bytes, 0) != 0) {
             for (SendPeer& message : std::exchange(link.held, {})) send_now(link, std::move(message));
         }
-        if (now_ms < link.used_ms + options_.idle_ms && !is_stale(link, now_ms)) {
+        // A control link is renewed with its next message, so that one always waits for a node that returns.
+        if (now_ms < link.used_ms + options_.idle_ms && (at->first.second == PeerLane::control || !is_stale(link, now_ms))) {
             ++at;
             continue;
         }

@@ -63,7 +63,7 @@ class PeerTransport {
 
     // Calls lost(node) once for each peer whose connection broke since the last call. Closes links that idle, and those that do not connect, with
     // what waits for them. Holds new connections off at the limit.
-    void watch_links(std::uint64_t now_ms, const std::function<void(NodeId)>& lost);
+    void watch_links(std::uint64_t now_ms, const std::function<void(NodeId, PeerLane)>& lost);
 
     // The peers that refuse this node's keys, or its lack of them.
     struct RefusingPeer {

@@ -41,7 +41,7 @@ bool receive(PeerTransport& transport, ZmqInbound& message) {
 template <class Condition>
 bool until(PeerTransport& transport, std::vector<NodeId>& lost, Condition&& condition) {
     for (int waited_ms = 0; waited_ms < kTransportPatienceMs; waited_ms += 10) {
-        transport.watch_links(1, [&](NodeId node) { lost.push_back(node); });
+        transport.watch_links(1, [&](NodeId node, PeerLane) { lost.push_back(node); });
         if (condition()) return true;
         std::vector<pollfd> polled;
         for (const int fd : transport.monitor_fds()) polled.push_back({fd, POLLIN, 0});
@@ -52,7 +52,7 @@ bool until(PeerTransport& transport, std::vector<NodeId>& lost, Condition&& cond
 
 bool connect(PeerTransport& from, PeerTransport& to, std::vector<NodeId>& lost) {
     return until(from, lost, [&] {
-        to.watch_links(1, [](NodeId) {});
+        to.watch_links(1, [](NodeId, PeerLane) {});
         return from.statistics().connected == 1;
     });
 }
@@ -156,7 +156,7 @@ TEST_CASE("a peer that was away for hours does not get what was said meanwhile",
     constexpr std::uint64_t kSecond = 1'000, kHours = 8 * 3'600 * kSecond;
     for (std::uint64_t now_ms = 0; now_ms < kHours; now_ms += 60 * kSecond) {
         a->send({NodeId{7}, endpoint, Buffer(10, std::byte{1}), {}}, now_ms);
-        a->watch_links(now_ms, [](NodeId) {});
+        a->watch_links(now_ms, [](NodeId, PeerLane) {});
     }
     closed.reset();
     PeerTransportOptions again;
@@ -180,10 +180,10 @@ TEST_CASE("a peer may have a name", "[peer_transport]") {
         a->send({NodeId{7}, "tcp://localhost:" + std::to_string(b->address().port), Buffer(10, std::byte{1}), {}}, now_ms);
         pollfd polled{b->monitor_fds().front(), POLLIN, 0};
         ::poll(&polled, 1, 200);
-        b->watch_links(now_ms, [](NodeId) {});
+        b->watch_links(now_ms, [](NodeId, PeerLane) {});
         polled.fd = b->fd();
         if (!b->has_input()) ::poll(&polled, 1, 200);
-        a->watch_links(now_ms, [](NodeId) {});
+        a->watch_links(now_ms, [](NodeId, PeerLane) {});
     }
     CHECK(receive(*b, message));
 }
@@ -230,7 +230,7 @@ TEST_CASE("a probe overtakes a backlog of votes", "[peer_transport]") {
     constexpr std::size_t kVotes = 5'000;
     for (std::size_t i = 0; i < kVotes; ++i) a->send(message_to(*b, "vote"), 1);
     REQUIRE(until(*a, lost, [&] {
-        b->watch_links(1, [](NodeId) {});
+        b->watch_links(1, [](NodeId, PeerLane) {});
         return b->has_input();
     }));
     send_probe();
@@ -246,9 +246,9 @@ TEST_CASE("links that idle are closed", "[peer_transport]") {
     const auto a = open_transport(options), b = open_transport();
     a->send(message_to(*b, "hello"), 1);
     CHECK(a->statistics().links == 1);
-    a->watch_links(1'000, [](NodeId) {});
+    a->watch_links(1'000, [](NodeId, PeerLane) {});
     CHECK(a->statistics().links == 1);
-    a->watch_links(1'001, [](NodeId) {});
+    a->watch_links(1'001, [](NodeId, PeerLane) {});
     CHECK(a->statistics().links == 0);
 }
 

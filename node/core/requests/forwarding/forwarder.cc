@@ -15,6 +15,8 @@ namespace {
 
 // The target learns the user of a long poll, for its share there, only if it has more than these.
 constexpr std::uint64_t kUnnamedLongPolls = 16;
+// As a reading's late ticket: the sender's connection has broken, and may have lost any response.
+constexpr std::uint64_t kEveryTicket = UINT64_MAX;
 
 bool is_idempotent_batch(const Request& request, const std::vector<SharedBytes>& frames) {
     const ByteView body = frames.size() > 1 ? frames[1].view() : frames[0].view().subspan(request.header_bytes);
@@ -186,6 +188,7 @@ bool Forwarder::on_clock_message(Now now, const PeerEnvelope& envelope) {
     }
     const auto reading = decode_clock_reading(envelope.payload);
     if (!reading) return false;
+    if (reading->late_ticket == kEveryTicket) on_node_down(now, envelope.from);
     fence_.on_reading(now, envelope, *reading);
     const auto late = in_flight_.find(reading->late_ticket);
     if (late == in_flight_.end() || late->second.to != envelope.from || late->second.listener != nullptr) return true;
@@ -203,6 +206,11 @@ void Forwarder::on_member_change(Now now, const Member& member) {
     if (!member.is_living() || is_unreachable || (before != 0 && before != member.facts.start_nonce))
         on_node_down(now, member.id);
     if (!member.is_living()) start_nonces_.erase(member.id);
+}
+
+void Forwarder::on_connection_lost(Now now, NodeId node) {
+    on_node_down(now, node);
+    if (cluster_.is_alive(node)) fence_.send_reading(now, node, kEveryTicket);
 }
 
 void Forwarder::on_node_down(Now now, NodeId node) {

@@ -1,6 +1,7 @@
 // Sends requests to other nodes and matches their responses. Owns the requests in flight.
 //
-// Each request that expects a response ends exactly once: with the response, at its deadline, or when its target dies.
+// Each request that expects a response ends exactly once: with the response, at its deadline, or when its target dies
+// or a connection between the two breaks.
 //
 // Invariant: once this node has told a client to retry, the target cannot begin the client's
 // request any more. The request carries a deadline in the target's clock (forward_fence.h), and this node reports
@@ -84,6 +85,8 @@ class Forwarder final : public Part {
     bool on_clock_message(Now now, const PeerEnvelope& envelope);
     // The requests to a node that has died or restarted fail as soon as it cannot begin them any more.
     void on_member_change(Now now, const Member& member);
+    // The same for the requests and responses that a broken connection may have lost, at both of its ends.
+    void on_connection_lost(Now now, NodeId node);
     // Ends the waiting requests that these principals may no longer make.
     void on_revoked(const std::set<Principal>& principals);
     void on_tick(Now now) override;

@@ -92,6 +92,22 @@ TEST_CASE("a forwarded request fails soon if its target restarts without being t
     CHECK(mesh.error(answer.value()) == ErrorCode::timed_out);
 }
 
+TEST_CASE("a forwarded long poll fails soon if its connection breaks, though the target lives", "[late_requests]") {
+    LateMesh mesh;
+    const std::size_t target = mesh.solo_at, via = (target + 1) % 3;
+    FetchRequest fetch;
+    fetch.topic = "solo";
+    fetch.max_wait_ms = 20'000;
+    const std::uint64_t request = mesh.send(via, fetch);
+    mesh.pass(500);
+    REQUIRE(!mesh.take(request));
+    mesh.broker(via).on_peer_lost(mesh.now, NodeId{mesh.node(target).id}, LostConnections::bulk);
+    std::optional<TestAnswer> answer;
+    REQUIRE(mesh.until([&] { return (answer = mesh.take(request)).has_value(); }, 1'000));
+    CHECK(is_retriable(mesh.error(answer.value())));
+    CHECK(mesh.error(mesh.ask(via, plain_record("solo"))) == ErrorCode::ok);
+}
+
 TEST_CASE("a forwarded request has no effect once its client was told to retry", "[late_requests]") {
     LateMesh mesh;
     const std::size_t target = mesh.solo_at, via = (target + 1) % 3;
