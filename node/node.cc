@@ -267,13 +267,17 @@ ClientPort* Node::pace_clients() {
     return paced_clients_.get();
 }
 
-// A node without a mesh joins one, or creates one if it has no address to join or the bootstrap chooses it.
+// A node without a mesh joins one, or creates one if the bootstrap chooses it, or if it has no address to join and no
+// mesh calls it.
 Status Node::find_mesh(BrokerOptions& broker) {
     if (directory_->identity().mesh_id != kNoMesh) return {};
-    broker.founds = config_.join.empty();
+    JoinOptions join;
+    if (config_.join.empty() && config_.bootstrap_expect == 0)
+        join.caller = await_caller(*peers_, clock_, is_stop_requested_);
+    if (is_stop_requested_) return {ErrorCode::shutting_down, "stopped while joining"};
+    broker.founds = config_.join.empty() && join.caller.empty();
     broker.mesh_id = new_mesh_id();
     if (!broker.founds) {
-        JoinOptions join;
         join.members = config_.join;
         join.bootstraps = config_.bootstrap_expect != 0;
         join.keep_waiting = [this] { restart_if_address_changed(); };
@@ -286,9 +290,14 @@ Status Node::find_mesh(BrokerOptions& broker) {
         join.self = {broker.node_id, broker.starts << 32, MemberState::alive, std::move(facts)};
         auto answer = join_mesh(join, *peers_, clock_, is_stop_requested_);
         if (!answer.ok()) return answer.status();
-        broker.founds = answer->mesh_id.empty();
-        if (!broker.founds) broker.mesh_id = answer->mesh_id;
-        broker.known_members = std::move(answer->members);
+        // A caller may have meant another node that had this address.
+        const auto is_namesake = [&](const Member& each) { return each.facts.name == broker.node_name; };
+        broker.founds =
+            answer->mesh_id.empty() || (!join.caller.empty() && std::ranges::none_of(answer->members, is_namesake));
+        if (!broker.founds) {
+            broker.mesh_id = answer->mesh_id;
+            broker.known_members = std::move(answer->members);
+        }
     }
     log_info(broker.founds ? "founded" : "joined", {{"mesh", broker.mesh_id}});
     return directory_->adopt_mesh(broker.mesh_id, broker.founds);

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "node/core/membership/gossip_message.h"
 #include "node/core/startup/bootstrap.h"
 #include "node/core/startup/join_refusals.h"
 #include "node/core/peer/peer_envelope.h"
@@ -28,11 +29,18 @@ std::string listed(const std::vector<HostPort>& members) {
     return out;
 }
 
+void wait_for_peers(PeerTransport& peers, std::uint64_t most_ms) {
+    std::vector<pollfd> polled{{peers.fd(), POLLIN, 0}};
+    for (const int fd : peers.monitor_fds()) polled.push_back({fd, POLLIN, 0});
+    if (!peers.has_input()) ::poll(polled.data(), polled.size(), static_cast<int>(std::min<std::uint64_t>(most_ms, 100)));
+}
+
 // The messages of a node without a mesh.
 class Joiner {
   public:
     Joiner(const JoinOptions& options, PeerTransport& peers) : options_(options), peers_(peers), refusals_(options.accept_refusal_after_ms) {
         for (const HostPort& each : options.members) addresses_.push_back(peer_endpoint_of(each));
+        if (!options.caller.empty()) addresses_.push_back(options.caller);
         if (options.bootstraps) bootstrap_.emplace(addresses_, options.self.facts.peer_address, options.start_nonce);
     }
 
@@ -104,13 +112,39 @@ class Joiner {
 
 }  // namespace
 
+std::string await_caller(PeerTransport& peers, WallClock& clock, const std::atomic<bool>& stop) {
+    // A caller dials again within a second. Its first messages may lack its address, which each digest has.
+    constexpr std::uint64_t kListenMs = 1'500, kListenToCallerMs = 20'000;
+    const std::uint64_t began_ms = clock.now().monotonic_ms;
+    std::uint64_t listen_ms = kListenMs;
+    ZmqInbound message;
+    for (std::uint64_t now_ms = began_ms; now_ms < began_ms + listen_ms && !stop.load(); now_ms = clock.now().monotonic_ms) {
+        peers.watch_links(now_ms, [](NodeId, PeerLane) {});
+        while (peers.receive(message)) {
+            const auto envelope = message.frames() == 0 ? std::nullopt : decode_peer_envelope(message.bytes(0));
+            if (!envelope || !is_mesh_id(envelope->mesh_id)) continue;
+            listen_ms = kListenToCallerMs;
+            if (const auto request = envelope->kind == PeerKind::join_request ? decode_join_request(envelope->payload) : std::nullopt)
+                return request->self.facts.peer_address;
+            const auto gossip = envelope->kind == PeerKind::gossip ? decode_gossip(envelope->payload) : std::nullopt;
+            if (!gossip) continue;
+            const auto caller = std::ranges::find(gossip->rumours, envelope->from, &Member::id);
+            if (caller != gossip->rumours.end() && !caller->facts.peer_address.empty()) return caller->facts.peer_address;
+        }
+        wait_for_peers(peers, began_ms + listen_ms - now_ms);
+    }
+    return {};
+}
+
 Result<JoinAnswer> join_mesh(const JoinOptions& options, PeerTransport& peers, WallClock& clock, const std::atomic<bool>& stop) {
-    log_info("joining", {{"members", listed(options.members)}, {"answers_to", options.self.facts.peer_address}});
+    log_info("joining", {{"members", listed(options.members) + options.caller}, {"answers_to", options.self.facts.peer_address}});
     ZmqInbound message;
     Joiner joiner(options, peers);
     std::uint64_t ask_ms = 0, tell_ms = clock.now().monotonic_ms + options.tell_every_ms;
+    const std::uint64_t give_up_ms = clock.now().monotonic_ms + options.caller_patience_ms;
     while (true) {
         const std::uint64_t now_ms = clock.now().monotonic_ms;
+        if (!options.caller.empty() && now_ms >= give_up_ms) return JoinAnswer{};
         if (now_ms >= ask_ms) {
             options.keep_waiting();
             joiner.ask(now_ms);
@@ -118,7 +152,7 @@ Result<JoinAnswer> join_mesh(const JoinOptions& options, PeerTransport& peers, W
         }
         if (now_ms >= tell_ms) {
             tell_ms = now_ms + options.tell_every_ms;
-            log_warning("still_joining", {{"members", listed(options.members)}, {"hint", joiner.hint()}});
+            log_warning("still_joining", {{"members", listed(options.members) + options.caller}, {"hint", joiner.hint()}});
         }
         peers.watch_links(now_ms, [](NodeId, PeerLane) {});
         if (joiner.is_locked_out()) return Status{ErrorCode::invalid_config, "cannot join: " + joiner.key_mismatch()};
@@ -126,12 +160,11 @@ Result<JoinAnswer> join_mesh(const JoinOptions& options, PeerTransport& peers, W
             const auto envelope = message.frames() == 0 ? std::nullopt : decode_peer_envelope(message.bytes(0));
             auto answer = envelope ? joiner.take(*envelope, now_ms) : std::nullopt;
             if (!answer) continue;
+            if (!answer->refused.empty() && !options.caller.empty()) return JoinAnswer{};
             if (!answer->refused.empty()) return Status{ErrorCode::invalid_config, "the mesh refuses this node: " + answer->refused};
             return std::move(*answer);
         }
-        std::vector<pollfd> polled{{peers.fd(), POLLIN, 0}};
-        for (const int fd : peers.monitor_fds()) polled.push_back({fd, POLLIN, 0});
-        if (!peers.has_input()) ::poll(polled.data(), polled.size(), static_cast<int>(std::min<std::uint64_t>(ask_ms - now_ms, 100)));
+        wait_for_peers(peers, ask_ms - now_ms);
         if (stop.load()) return Status{ErrorCode::shutting_down, "stopped while joining"};
     }
 }

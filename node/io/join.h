@@ -15,15 +15,20 @@ namespace sedge::node {
 
 struct JoinOptions {
     std::vector<HostPort> members;      // where members listen for clients: they listen for peers one port above
+    std::string caller;                 // the peer address of one more
     Member self;                        // the answer goes to its peer_address
     std::uint64_t start_nonce = 0;
     std::uint64_t ask_again_ms = 500;
     std::uint64_t tell_every_ms = 5'000;  // a line of log while nobody answers
     // A refusal before that is asked about again: a node that has died, whose place this one takes, counts as alive for another moment.
     std::uint64_t accept_refusal_after_ms = 3'000;
+    std::uint64_t caller_patience_ms = 10'000;  // a caller that is silent for so long, or refuses, leaves this node to itself
     bool bootstraps = false;                    // `members` create a mesh if none of them has one
     std::function<void()> keep_waiting = [] {};  // called with each request
 };
+
+// A mesh keeps calling its dead members. Listens for such a call, and returns the caller's peer address; empty if none comes.
+std::string await_caller(PeerTransport& peers, WallClock& clock, const std::atomic<bool>& stop);
 
 // Returns once a member has answered. invalid_config: it refused, with its reason, or the members' keys differ from this node's.
 // shutting_down: `stop` became true. An answer without a mesh id means that this node must create the mesh (bootstrap.h).

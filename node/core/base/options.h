@@ -63,6 +63,7 @@ struct BrokerOptions {
     std::uint64_t replace_voter_ms =
         30'000;  // a voter that is dead for so long gives its vote to another node, if there is one
     std::optional<std::uint32_t> default_replicas{};  // of a topic whose creator names no number; absent: automatic
+    bool reclaims_name = false;  // from the node that has replaced this one
     std::vector<MqttRule> mqtt_file_rules;            // of the configuration file, on a node with an MQTT port
     // The topics and groups of the outputs in this node's file that begin at their topic's start.
     std::vector<std::pair<std::string, std::string>> zmq_file_groups{};

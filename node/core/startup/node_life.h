@@ -24,6 +24,13 @@ struct NodeLife {
     std::uint64_t starts = 0;  // as the disk counts them
     std::uint64_t nonce = 0;   // of the start
     std::string peer_address;
+
+    // What the node that has taken this one's name writes here. Its id stands in the place of the acceptor's.
+    static NodeLife replaced_by(NodeId node, std::uint64_t nonce, std::string address) {
+        return {AcceptorId{node.value}, 0, nonce, std::move(address)};
+    }
+    bool is_replaced() const { return starts == 0; }
+    NodeId successor() const { return NodeId{memory.value}; }
     bool operator==(const NodeLife&) const = default;
 };
 

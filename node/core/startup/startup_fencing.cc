@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cassert>
+#include <set>
 #include <utility>
 
 #include "node/core/base/errors.h"
@@ -88,11 +89,11 @@ bool StartupFencing::may_inherit_partitions() const {
 }
 
 // A newcomer does not take dead nodes into its list of members, but the node that has let it in has named them.
-bool StartupFencing::has_replaced_disk() const {
+bool StartupFencing::has_joined_under_known_name() const {
     const auto had_name = [this](const Member& each) {
         return each.facts.name == options_.node_name && each.id != options_.node_id;
     };
-    return (stale_ && !stale_->keeps_logs) || std::ranges::any_of(options_.known_members, had_name);
+    return std::ranges::any_of(options_.known_members, had_name);
 }
 
 bool StartupFencing::has_predecessor() const {
@@ -298,9 +299,11 @@ void StartupFencing::claim(Now now) {
     const NodeLife mine{claimed_acceptor_, options_.starts, options_.start_nonce, options_.peer_address};
     cluster_.change_register(
         now, life_key(options_.node_id),
-        [mine, is_stale = stale_.has_value()](const RegisterValue& current) -> std::optional<RegisterValue> {
+        [this, mine, is_stale = stale_.has_value()](const RegisterValue& current) -> std::optional<RegisterValue> {
             const auto last = decode_node_life(current);
-            if (last && !is_stale && !goes_on(*last, mine)) return std::nullopt;
+            if (last && last->is_replaced()) successor_ = last->successor();
+            if (last && (last->is_replaced() ? !options_.reclaims_name : !is_stale && !goes_on(*last, mine)))
+                return std::nullopt;
             RegisterValue value;
             encode_node_life(mine, value);
             return value;
@@ -352,7 +355,7 @@ void StartupFencing::on_claim_decided(Now now, const std::optional<NodeLife>& ch
         if (chosen->memory == claimed_acceptor_) finish(now);
         return;
     }
-    check_as_older_disk(now, *chosen, false);
+    chosen->is_replaced() ? end_as_replaced(*chosen) : check_as_older_disk(now, *chosen, false);
 }
 
 void StartupFencing::finish(Now now) {
@@ -370,6 +373,7 @@ void StartupFencing::finish(Now now) {
         if (options_.starts == 1 && is_voter) registers.ask_for_news(peer);
     }
     registers.keep_silent(now.monotonic_ms, false);
+    if (options_.starts == 1 || options_.reclaims_name || is_successor_) replace_namesakes(now);
     confirm_groups_placement(now);
     topics_listed_ = listing_.request();
     listener_->on_admitted(now);
@@ -419,6 +423,11 @@ void StartupFencing::on_node_register(Now now, NodeId node, ByteView value) {
         return;
     }
     if (newest->nonce == options_.start_nonce) return;
+    if (newest->is_replaced() && lifecycle_.stage() != Stage::admitted) {
+        // After a reclaim, only a peer that has missed it has this value, and only until it has caught up.
+        if (!options_.reclaims_name) end_as_replaced(*newest);
+        return;
+    }
     // Another incarnation was admitted while this one waited, and the peers send it the messages for this node. One
     // message is proof enough here: a disk that is wrongly taken for an older one is refilled, whereas the opposite
     // mistake would cost records.
@@ -427,7 +436,7 @@ void StartupFencing::on_node_register(Now now, NodeId node, ByteView value) {
     if (lifecycle_.stage() == Stage::claiming && is_new && !goes_on(*newest, mine))
         return on_claim_decided(now, newest);
     if (lifecycle_.stage() != Stage::admitted) return;
-    if (!has_claimed_alone_ || has_seen_voters_added_) return confirm_replacement(now);
+    if (!has_claimed_alone_ || has_seen_voters_added_ || newest->is_replaced()) return confirm_replacement(now);
     // This disk is from a time when its node was the only voter, and the mesh has gone on since.
     stale_.reset();
     check_as_older_disk(now, *newest, true);
@@ -459,11 +468,36 @@ void StartupFencing::confirm_replacement(Now now) {
     cluster_.read_register(now, life_key(options_.node_id), [this](Now later, const RegisterValue& value) {
         const auto chosen = decode_node_life(value);
         if (!chosen || chosen->nonce == options_.start_nonce || lifecycle_.stage() != Stage::admitted) return;
+        if (chosen->is_replaced()) return end_as_replaced(*chosen);
         if (!has_claimed_alone_) return end_process(replaced_by(chosen->peer_address));
         was_replaced_ = true;
         stale_.reset();
         check_as_older_disk(later, *chosen, true);
     });
+}
+
+// Otherwise a former box that boots while this one is off would hide this one's records, and keep it out.
+void StartupFencing::replace_namesakes(Now now) {
+    std::vector<Member> members = cluster_.members();
+    members.insert(members.end(), options_.known_members.begin(), options_.known_members.end());
+    std::set<NodeId> namesakes;
+    if (successor_) namesakes.insert(*successor_);
+    for (const Member& each : members) {
+        if (each.facts.name == options_.node_name && each.id != options_.node_id) namesakes.insert(each.id);
+    }
+    RegisterValue value;
+    encode_node_life(NodeLife::replaced_by(options_.node_id, options_.start_nonce, options_.peer_address), value);
+    for (const NodeId each : namesakes)
+        cluster_.change_register(
+            now, life_key(each), [value](const RegisterValue&) { return std::optional(value); },
+            [](Now, const RegisterValue&) {});
+}
+
+void StartupFencing::end_as_replaced(const NodeLife& life) {
+    end_process(node_name(options_) + " was replaced by another of its name, at " + life.peer_address +
+                ", and this data directory is the former one's. To put it in the other's place, stop that one and "
+                "start this one once "
+                "with --reclaim-name. To join beside it, start with an empty directory and another --name");
 }
 
 std::string StartupFencing::replaced_by(const std::string& address) const {

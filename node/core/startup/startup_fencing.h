@@ -57,7 +57,7 @@ class StartupFencing final : public DiskMarkSource, public Part, public ProblemS
     // True while the peers may report partitions that another disk has kept under this node's name.
     bool may_inherit_partitions() const;
     // True if this incarnation has begun on an older disk, or on an empty one under a known name.
-    bool has_replaced_disk() const;
+    bool has_replaced_disk() const { return is_successor_ || (stale_ && !stale_->keeps_logs); }
 
     DiskMark reported_disk_mark() const override;
     // True if this node is still checking with its peers, and this one has not responded.
@@ -68,6 +68,7 @@ class StartupFencing final : public DiskMarkSource, public Part, public ProblemS
     using Stage = Lifecycle::Stage;
 
     bool has_predecessor() const;
+    bool has_joined_under_known_name() const;
 
     // What fencing has found out about a disk that is older than the mesh knows it, or that has lost votes.
     struct StaleDisk {
@@ -99,6 +100,8 @@ class StartupFencing final : public DiskMarkSource, public Part, public ProblemS
     void check_as_older_disk(Now now, const NodeLife& other, bool is_announced);
     void confirm_topics(Now now);
     void confirm_replacement(Now now);
+    void replace_namesakes(Now now);
+    void end_as_replaced(const NodeLife& life);
     std::string replaced_by(const std::string& address) const;
     void end_process(std::string reason);
 
@@ -116,6 +119,7 @@ class StartupFencing final : public DiskMarkSource, public Part, public ProblemS
     AdmissionListener* listener_ = nullptr;
 
     JoinRequester requester_;
+    const bool is_successor_ = has_joined_under_known_name();
     std::optional<CheckIn> check_in_;  // present exactly in the stage `checking`
     JoinRefusals refusals_{life_limits::kRefusedMs};
     std::optional<StaleDisk> stale_;
@@ -123,6 +127,7 @@ class StartupFencing final : public DiskMarkSource, public Part, public ProblemS
     bool has_claimed_alone_ = false;      // as the only voter, so no peer has confirmed the claim
     bool has_seen_voters_added_ = false;  // to this only voter, which a restored disk may attempt too
     bool was_replaced_ = false;           // after its admission, and checks again
+    std::optional<NodeId> successor_;     // whose name this node reclaims
     AcceptorId claimed_acceptor_;
     TopicListing::Ticket topics_listed_ = 0;
     std::optional<std::uint32_t> groups_placement_ = 0;  // its version at the voters; empty while they are asked

@@ -45,6 +45,7 @@ struct CommandLine {
     bool check = false;
     bool probe = false;
     bool ready = false;
+    bool reclaim_name = false;
     std::optional<std::string> new_identity;
 };
 
@@ -71,6 +72,7 @@ void declare_options(CLI::App& app, CommandLine& line) {
     app.add_flag("--check", line.check, "validate, print what is in force, and end");
     app.add_flag("--probe", line.probe);
     app.add_flag("--ready", line.ready);
+    app.add_flag("--reclaim-name", line.reclaim_name);
     app.add_option_function<std::string>("--new-identity", [&line](const std::string& id) { line.new_identity = id; })
         ->expected(0, 1);
     app.set_version_flag("--version", std::string(BrokerOptions{}.software));
@@ -83,7 +85,7 @@ std::string unknown_word(const std::vector<std::string>& words) {
     const auto option =
         std::find_if(words.begin(), words.end(), [](const std::string& word) { return word.starts_with('-'); });
     if (option == words.end()) return "what is '" + words.front() + "'? Options begin with --";
-    std::vector<std::string_view> known{"--config", "--check", "--probe", "--ready", "--new-identity", "--help", "--version"};
+    std::vector<std::string_view> known{"--config", "--check", "--probe", "--ready", "--new-identity", "--reclaim-name", "--help", "--version"};
     for (const auto& each : config_options()) known.push_back(each.option);
     const std::string name = option->substr(0, option->find('='));
     const auto meant = closest_name(name, known);
@@ -233,6 +235,7 @@ Invocation read_invocation(const std::vector<std::string>& arguments, const Envi
     if (line.probe) invocation.action = Invocation::Action::probe;
     if (line.ready) invocation.action = Invocation::Action::ready;
     invocation.config.name = host_name();
+    invocation.config.broker.reclaims_name = line.reclaim_name;
     invocation.config_file = choose_file(line, environment);
     ConfigFile file;
     if (!invocation.config_file.empty()) {

@@ -78,6 +78,7 @@ std::string daemon_help() {
     out += help_entry("--probe", "exit with 0 if the node with this configuration is serving");
     out += help_entry("--ready", "exit with 0 if that node can store a device's messages now");
     out += help_entry("--new-identity [MESH_ID]", "make a copied data directory a mesh of its own, and exit");
+    out += help_entry("--reclaim-name", "take the name back from the node that has replaced this one");
     out += help_entry("--config FILE", "the configuration file", "(default: /etc/sedge/sedge.toml, if it exists)");
     for (const ConfigOption& option : config_options()) {
         const std::string value = option.value_name.empty() ? "" : " " + std::string(option.value_name);

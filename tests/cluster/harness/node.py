@@ -46,6 +46,7 @@ class Node:
         self.environment["SEDGE_DATA_IN_MEMORY"] = "true"  # a temporary folder may be on tmpfs
         self.environment["SEDGE_HTTP_MONITORING"] = "open"  # metrics() does not log in
         self.environment.update(environment or {})
+        self.listens_for_mesh = False
         self.prefix = []  # how to run it elsewhere
         self.program = BIN / "sedged"
         self.process = None
@@ -62,8 +63,14 @@ class Node:
         self.ready_line = None
         with open(self.log_path, "ab") as log:
             self.process = subprocess.Popen(self.command(), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=log,
-                                            env=self.environment)
+                                            env=self.environment | self._founding())
         return self
+
+    def _founding(self):
+        """Spares a first node the time for which it listens for a former mesh."""
+        has_mesh = any(str(each).startswith(("--join", "--bootstrap", "--config")) for each in self.options)
+        has_mesh = has_mesh or self.environment["SEDGE_CONFIG"] != "/dev/null" or any("JOIN" in each or "BOOTSTRAP" in each for each in self.environment)
+        return {} if has_mesh or self.listens_for_mesh else {"SEDGE_BOOTSTRAP_EXPECT": "1"}
 
     def start(self, timeout_s=PATIENCE_S):
         self.spawn()
