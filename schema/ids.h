@@ -54,6 +54,13 @@ struct ReadPosition {
     bool operator==(const ReadPosition&) const = default;
 };
 
+// Where the records of one epoch end in a log, or in what a reader has of it.
+struct EpochEnd {
+    Epoch epoch{};
+    Offset end{};
+    bool operator==(const EpochEnd&) const = default;
+};
+
 // A producer's identity: 64 random bits chosen by the client at its start; 0 means "not idempotent".
 struct ProducerId {
     std::uint64_t value = 0;

@@ -11,6 +11,7 @@
 
 #include "schema/bytes.h"
 #include "schema/ids.h"
+#include "schema/key_condition.h"
 
 namespace sedge {
 
@@ -43,12 +44,15 @@ struct KeyHeader {
 
 struct KeyRecord {
     PartitionIndex partition{};
-    Offset offset{};  // the value's revision
+    Offset offset{};
     std::uint64_t timestamp_ms = 0;
     Buffer key{};
     std::optional<Buffer> value{};  // absent: the key was deleted
     std::vector<KeyHeader> headers{};
     std::optional<KeyOrigin> origin{};  // where it was first stored, if a link has copied it
+    Epoch epoch{};                      // from get_key; 0: not known
+
+    KeyVersion version() const { return {offset, epoch}; }
     bool operator==(const KeyRecord&) const = default;
 };
 

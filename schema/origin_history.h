@@ -29,7 +29,8 @@ constexpr std::uint64_t source_tag(const TopicId& topic, PartitionIndex partitio
     return tag == 0 ? 1 : tag;
 }
 
-// A cursor that vouches for all records below it has no mark.
+// A cursor that vouches for all records below it has no mark. A pull whose user may read only some keys has a higher
+// one than these, made from those keys.
 inline constexpr std::uint32_t kPushMark = 1, kPullMark = 2;
 
 constexpr TopicId with_cursor_mark(TopicId topic, std::uint32_t mark) {
@@ -44,14 +45,7 @@ constexpr std::uint32_t marked_bits(const TopicId& cursor) {
     return bits;
 }
 
-// The records that a leader of `epoch` has written below `end` are copied, skipped on purpose, or missed.
-struct EpochEnd {
-    Epoch epoch{};
-    Offset end{};
-    bool operator==(const EpochEnd&) const = default;
-};
-
-// The same for the offsets from `first` on, of the partition in which the records were first stored.
+// The offsets from `first` to `end` of one epoch, in the partition in which the records were first stored.
 struct CopiedRange {
     std::uint64_t source = 0;  // see source_tag()
     Epoch epoch{};

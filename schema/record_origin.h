@@ -22,6 +22,9 @@ inline std::string to_string(const RecordOrigin& origin) {
            std::to_string(origin.partition.value) + "/" + std::to_string(origin.offset.value);
 }
 
+// That header, and the one with the meshes that the record has left since. By them a pull from Kafka tells an echo.
+inline constexpr std::string_view kOriginHeader = "sedge.origin", kViaHeader = "sedge.via";
+
 // The origins of the records of one batch.
 class RecordOrigins {
   public:

@@ -117,6 +117,15 @@ struct ProduceRequest {
     bool is_put = false;
 };
 
+// What a reader knows of the log below its offset. The leader responds with log_changed if the log no longer has that.
+struct KnownLog {
+    static constexpr std::size_t kMaxEpochs = 8;
+
+    std::vector<EpochEnd> epochs{};  // rising; the last one ends at the reader's position. Empty: it knows none.
+    TopicId topic_id{};              // zeros: it knows none
+    bool at_most = false;            // of the last epoch it knows only that no record below its position has a higher one
+};
+
 // "fetch": batches from `offset` on. A long poll: answers at once if there is a record, else within max_wait_ms.
 struct FetchRequest {
     std::string_view topic;
@@ -133,6 +142,7 @@ struct FetchRequest {
     RecordFilter filter{};
     // The keys that the client may read; empty: all. The client's node sets it, whatever the client has sent.
     std::vector<std::string> permitted{};
+    std::optional<KnownLog> known{};
 };
 
 // "list_offsets": `at` is "start", "end", or a time: the first record with a timestamp at or after it.
@@ -143,6 +153,8 @@ struct ListOffsetsRequest {
     std::uint64_t timestamp_ms = 0;
     bool any_replica = false;  // a replica that cannot reach a leader may answer by itself
     std::optional<Isolation> isolation{};  // absent in version 1
+    // With `end`: the reader has waited this long for a leader. One that has begun since tells the end that it began with.
+    std::uint64_t waited_ms = 0;
 };
 
 // "cluster_info", "cluster_health"

@@ -105,6 +105,7 @@ struct ProduceResponse {
     std::uint32_t count = 1;
     bool duplicate = false;  // these records were stored before, and were not stored again
     std::uint64_t append_time_ms = 0;  // the records' timestamp, if the topic sets it
+    Epoch epoch{};  // of a put's record
 };
 
 struct PlainRecord {
@@ -126,10 +127,13 @@ struct FetchResponse {
     std::optional<Offset> stable_end{};   // the last stable offset
     std::optional<Offset> next_offset{};  // where a plain fetch goes on; it lies behind offsets that hold no record
     Offset tombstone_horizon{};           // compaction may have removed tombstones below it; it rises with each removal
+    // Present if the request had `known`, which the log continues. If not empty, it says more than that did.
+    std::optional<std::vector<EpochEnd>> epochs{};
 };
 
 struct ListOffsetsResponse {
     Offset offset;  // for a time beyond the last record: the end
+    Epoch last_epoch{};  // as in ReadPosition
 };
 
 struct ClusterInfoResponse {
@@ -233,7 +237,7 @@ struct ListUsersResponse {
 
 struct ErrorResponse {
     Status status;
-    std::optional<Offset> next_offset;  // damaged: where reading goes on; offset_out_of_range: the start; condition_failed: the key's value
+    std::optional<Offset> next_offset;  // damaged, log_changed: where reading goes on; offset_out_of_range: the start; condition_failed: the key's value
     std::optional<std::uint32_t> min_version, max_version;  // unsupported_version
 };
 

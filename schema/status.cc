@@ -58,12 +58,13 @@ constexpr std::array kNames = {
     Name{ErrorCode::condition_failed, "condition_failed", false},
     Name{ErrorCode::unknown_key, "unknown_key", false},
     Name{ErrorCode::search_incomplete, "search_incomplete", false},
+    Name{ErrorCode::log_changed, "log_changed", false},
 };
 
 constexpr bool in_order() {
     for (std::size_t i = 0; i < kNames.size(); ++i)
         if (static_cast<std::size_t>(kNames[i].code) != i) return false;
-    return kNames.back().code == ErrorCode::search_incomplete;
+    return kNames.back().code == ErrorCode::log_changed;
 }
 static_assert(in_order(), "kNames must list every ErrorCode in its order");
 

@@ -58,6 +58,7 @@ enum class ErrorCode : std::uint8_t {
     condition_failed,      // of a conditional write; nothing was stored
     unknown_key,           // made by the HTTP API only: the key has no value
     search_incomplete,     // a get has not found the key among the newest records of a topic that is not compacted
+    log_changed,           // the log no longer has what the reader has read; it goes on at `next_offset`
 };
 
 // Tells causes apart that share a code, so that no program has to read a message.

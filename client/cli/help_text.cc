@@ -39,7 +39,7 @@ std::string positional_name(const CLI::Option& option) {
 
 std::string option_names(const CLI::Option& option) {
     std::string names = option.get_snames().empty() ? "    " : "-" + option.get_snames().front() + ", ";
-    for (const std::string& name : option.get_lnames()) names += "--" + name;
+    for (const std::string& name : option.get_lnames()) names += (names.ends_with(' ') ? "--" : ", --") + name;
     return option.get_items_expected_max() == 0 ? names : names + " " + value_name(option);
 }
 

@@ -74,7 +74,7 @@ class Consumer::Impl final : public Connection::Worker {
     using Lane = FetchWindow::Lane;
     // A fetch that is under way.
     struct Sent {
-        PartitionReader::Fetch fetch;
+        std::uint64_t id = 0;
         Lane lane = Lane::sweep;
         bool any_replica = false;
         std::size_t expected_bytes = 0;
@@ -234,19 +234,19 @@ void Consumer::Impl::fetch(const PartitionPtr& partition, const PartitionReader:
     request.topic = *partition->topic;
     request.partition = partition->index;
     request.offset = fetch.offset;
-    request.max_bytes = fetch.wants_one_batch ? 1 : fetch_bytes();
-    request.max_wait_ms = fetch.wants_one_batch ? 0 : window_.wait_ms(std::min(options_.max_wait_ms, limits::kMaxFetchWaitMs), partitions_.size());
+    request.known = fetch.known;
+    request.max_bytes = fetch_bytes();
+    request.max_wait_ms = window_.wait_ms(std::min(options_.max_wait_ms, limits::kMaxFetchWaitMs), partitions_.size());
     request.any_replica = !options_.labels.empty() && now_ms >= partition->leader_until_ms;
-    if (!fetch.wants_one_batch) request.filter = options_.filter;
-    // A search needs only the batch's header, and must not wait for a transaction.
-    request.isolation = fetch.wants_one_batch ? Isolation::uncommitted : options_.isolation;
+    request.filter = options_.filter;
+    request.isolation = options_.isolation;
     request.as_stored = true;
     auto route = request.any_replica ? connection_.to_nearest(*partition->topic, partition->index, options_.labels)
                                      : connection_.to_leader(*partition->topic, partition->index);
     const auto expected_bytes = partition->reader.is_behind() ? partition->answer_bytes : 0;
     expected_bytes_ += expected_bytes;
     window_.on_sent(lane);
-    const Sent sent{fetch, lane, request.any_replica, expected_bytes};
+    const Sent sent{fetch.id, lane, request.any_replica, expected_bytes};
     connection_.send(
         request, {}, request.max_wait_ms + connection_.options().request_timeout_ms,
         [this, partition, sent](Reply& reply) { on_answer(partition, sent, reply); },
@@ -271,7 +271,7 @@ void Consumer::Impl::on_answer(const PartitionPtr& partition, const Sent& sent, 
     if (!asked_too_much) set_trouble(*partition, answer.status, now);
     set_held(*partition, answer.batches.empty() ? answer.held_from : std::nullopt, now);
     PartitionReader::Output output;
-    partition->reader.on_answer(now, sent.fetch.id, std::move(answer), output);
+    partition->reader.on_answer(now, sent.id, std::move(answer), output);
     if (partition->reader.stopped()) set_trouble(*partition, {}, now);  // it is told as a problem, and keeps nobody waiting
     if (!reports_log_news_) output.news = {};
     if (output.batches.empty() && output.problems.empty() && output.news.empty()) return;

@@ -18,11 +18,7 @@ FetchAnswer read_fetch_answer(Reply& reply, const std::shared_ptr<const std::str
         answer.status = {ErrorCode::corrupt_batch, "the node's answer makes no sense"};
         return answer;
     }
-    answer.start = fetched->start;
-    answer.end = fetched->end;
-    answer.stable_end = fetched->stable_end.value_or(fetched->high_watermark);
-    answer.tombstone_horizon = fetched->tombstone_horizon;
-    answer.topic_id = fetched->topic_id;
+    answer.log = *fetched;
     if (isolation == Isolation::committed && fetched->stable_end && *fetched->stable_end < fetched->high_watermark)
         answer.held_from = fetched->stable_end;
     BatchCursor batches(reply.frames);

@@ -8,6 +8,7 @@
 
 #include "client/consumer.h"
 #include "schema/ids.h"
+#include "schema/response.h"
 #include "schema/status.h"
 
 namespace sedge {
@@ -16,13 +17,9 @@ namespace sedge {
 struct FetchAnswer {
     Status status;                     // of the request, or of the batches: then `batches` are those before the bad one
     std::optional<Offset> next_offset; // damaged: where reading goes on; offset_out_of_range: the start
-    Offset start;
-    Offset end;
-    TopicId topic_id;  // all zeros after an error
+    FetchResponse log;                 // without records; empty after an error
     std::vector<FetchedBatch> batches;
     std::optional<Offset> held_from{};  // an open transaction keeps this reader from the offsets from here on
-    Offset stable_end{};
-    Offset tombstone_horizon{};
 };
 
 struct Reply;

@@ -9,7 +9,6 @@
 
 #include "client/consume/group_consumer_impl.h"
 #include "client/consume/start_offsets.h"
-#include "client/consume/surviving_commit.h"
 #include "schema/topics/topic_pattern.h"
 #include "schema/util/format.h"
 
@@ -141,7 +140,6 @@ Records GroupConsumer::Impl::poll(std::uint32_t timeout_ms) {
             continue;
         }
         Records records = consumer_.poll(wait_ms);
-        skip_committed(records);
         if (!owns() && !(records.empty() && records.problems().empty())) {  // the process was stopped meanwhile, and others may have them by now
             read_from(dealt_with_);  // what the last poll() returned was dealt with, and nothing after it
             continue;
@@ -339,18 +337,6 @@ void GroupConsumer::Impl::commit_beginnings() {
 bool GroupConsumer::Impl::has_uncommitted_rewind() const {
     const std::lock_guard lock(mutex_);
     return !gone_back_.empty();
-}
-
-// A reader goes back to the start of a log in which it knows no epoch. The group's commit may know one.
-void GroupConsumer::Impl::skip_committed(Records& records) {
-    const auto gap = std::ranges::find_if(records.problems_, &ConsumerProblem::has_gone_back);
-    if (gap == records.problems_.end() || !records.empty()) return;
-    const std::optional<ReadPosition> committed = surviving_commit(connection_, group_, *gap);
-    if (!committed) return;
-    gap->to = committed->next;
-    Positions next = positions();
-    next[{gap->topic, gap->partition.value}] = *committed;
-    read_from(next);
 }
 
 // What is damaged may be mended, by a replica that comes back or by a user, and a permission may be granted: it is tried again.

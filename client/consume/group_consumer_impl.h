@@ -62,7 +62,6 @@ class GroupConsumer::Impl final : public Connection::Worker {
     void find_starts(std::vector<Assignment> fresh, std::vector<Assignment>& found);
     void commit_beginnings();
     bool has_uncommitted_rewind() const;
-    void skip_committed(Records& records);
     void look_at_problems(const Records& records);
     void apply_expiry_policy(Records& records);
     void go_back(const Place& place, Offset to);

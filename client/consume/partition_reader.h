@@ -8,9 +8,7 @@
 // guess is that the next answers span as many offsets as the last ones did. A guess that was too far leaves a gap, and its answer is
 // thrown away; after one of those, or when the node has no memory for it, no guesses are made for a while.
 //
-// A topic's only disk may be replaced, and with durability=os a power cut may take the end of a log: then other records get its offsets, in another
-// epoch. So when the epoch changes, and at a start that names one, the record before next_offset() is looked at again: if its epoch is another one
-// than it was, the reader stops; or, if it was told to, looks for the first record that it has not seen, and goes on there.
+// When the log no longer has what was read (log_position.h), the reader stops; or, if it was told to, goes on where the leader says.
 #pragma once
 
 #include <cstdint>
@@ -22,24 +20,19 @@
 #include "client/consumer.h"
 #include "client/consume/fetch_answer.h"
 #include "client/consume/log_news.h"
-#include "client/consume/parting_search.h"
+#include "schema/topics/log_position.h"
 
 namespace sedge {
 
 class PartitionReader {
   public:
     explicit PartitionReader(ReadPosition start, bool follows_new_log = false, TopicId topic = {})
-        : follows_new_log_(follows_new_log), next_offset_(start.next), topic_id_(topic) {
-        if (start.last_epoch == Epoch{} || start.next == Offset{}) return;
-        epoch_ = start.last_epoch;
-        read_epochs_.on_read(start);
-        looks_back_ = true;
-    }
+        : follows_new_log_(follows_new_log), position_(start, topic) {}
 
     struct Fetch {
         std::uint64_t id = 0;
         Offset offset;
-        bool wants_one_batch = false;  // and does not wait for it
+        std::optional<KnownLog> known{};  // a guess has none
     };
     // The fetch that should be sent now, if any; nullopt while enough are under way, during a pause, and when stopped.
     std::optional<Fetch> next_fetch(std::uint64_t now_ms);
@@ -56,10 +49,10 @@ class PartitionReader {
     // Goes on at `offset`. The answers to earlier fetches do not count.
     void rewind(Offset offset);
 
-    Offset next_offset() const { return next_offset_; }
-    TopicId topic_id() const { return topic_id_; }  // zeros: not known yet
+    Offset next_offset() const { return position_.next(); }
+    TopicId topic_id() const { return position_.topic_id(); }  // zeros: not known yet
     // There is more, as far as the last answer knew.
-    bool is_behind() const { return next_offset_ < known_end_; }
+    bool is_behind() const { return next_offset() < known_end_; }
     bool is_fetching() const { return !open_.empty(); }
     bool stopped() const { return stopped_; }
 
@@ -69,26 +62,17 @@ class PartitionReader {
         bool guessed = false;
         std::optional<FetchAnswer> answer;
     };
-    bool is_other_topic(const TopicId& id);
-    bool may_take(const FetchAnswer& answer, Output& out);
-    void leave_log(const Status& why, Offset start, Output& out);
-    void search(std::uint64_t now_ms, const Open& open, Output& out);
     bool settle(std::uint64_t now_ms, Open& open, Output& out);
     bool take_batches(Open& open, Output& out);
-    void on_failure(std::uint64_t now_ms, const Open& open, Output& out);
-    void skip_to(Offset offset, Status why, Output& out);
+    void on_failure(std::uint64_t now_ms, const Status& status, Output& out);
+    void report_move(Offset from, Status why, Output& out) const;
     void stop(const Status& why, Output& out);
     void pause(std::uint64_t now_ms);
 
     const bool follows_new_log_;
-    Offset next_offset_;
-    TopicId topic_id_;
+    LogPosition position_;
     Offset known_end_;
     std::optional<LogBounds> bounds_;   // as last reported
-    std::optional<Epoch> epoch_;        // of the record before next_offset_, if it was handed over
-    bool looks_back_ = false;           // the next fetch begins with that record
-    ReadEpochs read_epochs_;
-    std::optional<PartingSearch> search_;  // for where to go on in another log
     std::deque<Open> open_;             // in the order of their offsets
     std::uint64_t last_id_ = 0;
     std::uint64_t last_count_ = 0;      // offsets of the last answer
@@ -96,7 +80,7 @@ class PartitionReader {
     std::uint32_t no_guess_for_ = 0;    // answers
     std::uint64_t paused_until_ms_ = 0;
     std::uint32_t pause_ms_ = 0;
-    std::uint32_t bad_batches_ = 0;     // in a row at next_offset_
+    std::uint32_t bad_batches_ = 0;     // in a row at the position
     bool stopped_ = false;
 };
 

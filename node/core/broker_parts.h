@@ -28,6 +28,7 @@
 #include "node/core/startup/journal_replay.h"
 #include "node/core/topics/dead_register_rules.h"
 #include "node/core/topics/defaults_keeper.h"
+#include "node/core/topics/end_recall.h"
 #include "node/core/topics/move_reporter.h"
 #include "node/core/topics/name_collector.h"
 #include "node/core/topics/retention_enforcer.h"
@@ -56,8 +57,10 @@ struct Broker::Parts {
         fencing.connect(replicas);
         joins.connect(events);
         recovery.connect(monitor);
+        end_recall.connect(monitor);
         group_log.connect(voter_lookups);
         replicas.connect({&fetch_many, &monitor, &integrity, &group_log});
+        applier.add_listener(end_recall);
         applier.add_listener(monitor);
         applier.add_listener(integrity);
         applier.add_listener(fetch);
@@ -77,7 +80,7 @@ struct Broker::Parts {
              &voters,        &fencing,       &incarnations,     &epochs,    &recovery,       &replicas.elections(),
              &member_health, &replicas,      &partition_health, &balancer,  &groups,         &links,
              &mqtt_rules,    &plain_sockets, &stream,           &limits,    &sites,          &defaults,
-             &readers,       &losses});
+             &readers,       &losses,        &end_recall});
     }
     // The parts refer to each other.
     Parts(const Parts&) = delete;
@@ -155,6 +158,7 @@ struct Broker::Parts {
 
     // --- Topics ---
     TopicApplier applier{options, catalogue, writes, cluster, appender, fencing, replicas};
+    EndRecall end_recall{context, cluster, peers, writes, appender, fencing};
     DeadRegisterRules forgetting_rules{catalogue, cluster};
     NameCollector collector{context, cluster};
     StaleTopics stale_topics{context, cluster, reads, writes, applier};
@@ -262,24 +266,25 @@ struct Broker::Parts {
          user_service,  diagnostics, balancer, quorum,      purges,       compactions,   produce_many, fetch_many,
          links,         mqtt_rules,  get_key,  invitations, write_fences, mqtt_messages, watches,      digests,
          plain_sockets, sites,       devices,  losses,      pulls}};
-    PeerDispatcher peer_messages{context,
-                                 notes,
-                                 cluster,
-                                 incarnations,
-                                 fencing,
-                                 {acceptor, gossiper, clock, joins, recovery, replicas, stream, forwarder, integrity,
-                                  monitor, requests, balancer, survey, listing, purges, transactions, compactions}};
+    PeerDispatcher peer_messages{
+        context,
+        notes,
+        cluster,
+        incarnations,
+        fencing,
+        {acceptor, gossiper, clock, joins, recovery, replicas, stream, forwarder, integrity, monitor, requests,
+         balancer, survey, listing, purges, transactions, compactions, end_recall}};
 
     // Every Part, in the order in which they start and tick.
     const std::vector<Part*> in_order{
-        &gossiper,     &cluster,        &voters,        &applier,      &collector,   &stale_topics,  &quorum,
-        &stream,       &replicas,       &listing,       &fencing,      &forwarder,   &proposer,      &topics,
-        &user_applier, &revocations,    &user_proposer, &access_log,   &recovery,    &group_log,     &transactions,
-        &balancer,     &links,          &health,        &integrity,    &monitor,     &limits,        &fetch,
-        &fetch_many,   &retention,      &purges,        &compactor,    &compactions, &reclaimer,     &mqtt_rules,
-        &key_indexes,  &key_conditions, &key_lookups,   &key_settler,  &link_cycles, &voter_lookups, &get_key,
-        &tombstones,   &invitations,    &stray_keys,    &own_requests, &watches,     &plain_sockets, &produce,
-        &sites,        &defaults,       &readers,       &loss_watch,   &losses};
+        &gossiper,     &cluster,     &voters,         &applier,     &collector,    &stale_topics, &quorum,
+        &stream,       &replicas,    &listing,        &fencing,     &forwarder,    &proposer,     &topics,
+        &user_applier, &revocations, &user_proposer,  &access_log,  &recovery,     &group_log,    &transactions,
+        &balancer,     &links,       &health,         &integrity,   &end_recall,   &monitor,      &limits,
+        &fetch,        &fetch_many,  &retention,      &purges,      &compactor,    &compactions,  &reclaimer,
+        &mqtt_rules,   &key_indexes, &key_conditions, &key_lookups, &key_settler,  &link_cycles,  &voter_lookups,
+        &get_key,      &tombstones,  &invitations,    &stray_keys,  &own_requests, &watches,      &plain_sockets,
+        &produce,      &sites,       &defaults,       &readers,     &loss_watch,   &losses};
 };
 
 }  // namespace sedge::node

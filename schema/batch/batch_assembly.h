@@ -60,6 +60,7 @@ struct BatchExtension {
     // Not 0: the step passes records that the receiver had in this OriginHistoryResponse::term, and holds only in it.
     std::uint64_t term = 0;
     std::uint32_t filters_tag = 0;  // of a partial step: a hash of its link's key filters; 0: it has none
+    bool is_repeated = false;       // a former disk of the receiver has had the records, so they are no news
 
     // True if the records were stored in this mesh before they came here. A receiver rejects such an echo.
     bool has_been_in(std::string_view mesh_id) const;

@@ -90,6 +90,7 @@ bool read_extension_field(MsgpackReader& reader, BatchExtension& extension) {
     if (name == "step") return read_cursor_step(reader, extension.step.emplace());
     if (name == "owner") extension.owner = MsgpackReader(reader).uint().value_or(0);
     if (name == "term") extension.term = MsgpackReader(reader).uint().value_or(0);
+    if (name == "repeated") extension.is_repeated = MsgpackReader(reader).boolean().value_or(false);
     if (name == "lines") extension.lines = read_shipped_lines(reader);
     if (name == "partial") {
         extension.filters_tag = static_cast<std::uint32_t>(MsgpackReader(reader).uint().value_or(0));
@@ -179,10 +180,10 @@ BatchExtension extension_of_copy(const BatchExtension& stored, Offset stored_bas
 
 Buffer encode_extension(const BatchExtension& extension) {
     Buffer bytes;
-    const auto& [origin, via, step, owner, is_partial, lines, term, filters_tag] = extension;
+    const auto& [origin, via, step, owner, is_partial, lines, term, filters_tag, is_repeated] = extension;
     const std::uint32_t fields = (lines ? 1U : 0U) + (is_partial ? 1U : 0U) + (origin ? 1U : 0U) +
                                  (via.empty() ? 0U : 1U) + (step ? 1U : 0U) + (owner != 0 ? 1U : 0U) +
-                                 (term != 0 ? 1U : 0U);
+                                 (term != 0 ? 1U : 0U) + (is_repeated ? 1U : 0U);
     if (fields == 0) return bytes;
     MsgpackWriter writer(bytes);
     writer.map(fields);
@@ -219,6 +220,10 @@ Buffer encode_extension(const BatchExtension& extension) {
         writer.str("partial");
         filters_tag != 0 ? writer.uint(filters_tag) : writer.boolean(true);
     }
+    if (is_repeated) {
+        writer.str("repeated");
+        writer.boolean(true);
+    }
     if (term != 0) {
         writer.str("term");
         writer.uint(term);
@@ -235,7 +240,7 @@ Buffer encode_extension(const BatchExtension& extension) {
 }
 
 Status check_extension(const BatchExtension& extension) {
-    const auto& [origin, via, step, owner, is_partial, lines, term, filters_tag] = extension;
+    const auto& [origin, via, step, owner, is_partial, lines, term, filters_tag, is_repeated] = extension;
     if (via.size() + 2 > limits::kMaxCopyHops)
         return bad_extension(formatted("a record can be copied through at most {} meshes", limits::kMaxCopyHops));
     Status status = origin ? check_source_names(origin->mesh_id, origin->topic) : Status{};

@@ -43,7 +43,8 @@ inline constexpr auto kFields<KeyRecord> = Table{required("partition", &KeyRecor
                                                  required("key", &KeyRecord::key),
                                                  always("value", &KeyRecord::value),
                                                  optional("headers", &KeyRecord::headers),
-                                                 optional("origin", &KeyRecord::origin)};
+                                                 optional("origin", &KeyRecord::origin),
+                                                 optional("epoch", &KeyRecord::epoch)};
 
 template <>
 inline constexpr auto kFields<KeyPlace> =

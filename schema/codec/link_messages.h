@@ -3,6 +3,7 @@
 
 #include "schema/codec/api.h"
 #include "schema/codec/field_codec.h"
+#include "schema/codec/record_messages.h"
 
 namespace sedge::codec {
 
@@ -212,9 +213,6 @@ inline constexpr auto kFields<OriginHistoryRequest> =
     Table{required("topic", &OriginHistoryRequest::topic), required("partition", &OriginHistoryRequest::partition),
           required("sources", &OriginHistoryRequest::sources)
               .must_be("at most 16 numbers", has_at_most<limits::kMaxHistorySources, std::vector<std::uint64_t>>)};
-
-template <>
-inline constexpr auto kColumns<EpochEnd> = Table{&EpochEnd::epoch, &EpochEnd::end};
 
 template <>
 inline constexpr auto kFields<CursorHistory> =

@@ -10,7 +10,7 @@ namespace sedge::codec {
 inline constexpr std::array kLossApis{
     api<ListLossesRequest, LossesResponse>("list_losses").since(2).read_only(),
     api<AcknowledgeLossesRequest, LossesResponse>("acknowledge_losses").since(2),
-    api<NotePositionsRequest, CommitOffsetsResponse>("note_positions").since(2),
+    api<NotePositionsRequest, DescribeGroupResponse>("note_positions").since(2),
     api<FindSlowestGroupsRequest, SlowestGroupsResponse>("find_slowest_groups").since(2).at_coordinator().read_only(),
 };
 

@@ -1,6 +1,8 @@
 // The requests that write and read a partition's records, and their fields by their names on the wire.
 #pragma once
 
+#include <algorithm>
+
 #include "schema/codec/api.h"
 #include "schema/codec/field_codec.h"
 #include "schema/codec/key_messages.h"
@@ -23,8 +25,22 @@ template <>
 inline constexpr auto kFields<ProduceResponse> = Table{
     always("partition", &ProduceResponse::partition),   always("offset", &ProduceResponse::offset),
     always("copies", &ProduceResponse::durable_copies), optional("count", &ProduceResponse::count),
-    optional("duplicate", &ProduceResponse::duplicate), optional("append_time_ms", &ProduceResponse::append_time_ms)};
+    optional("duplicate", &ProduceResponse::duplicate), optional("append_time_ms", &ProduceResponse::append_time_ms),
+    optional("epoch", &ProduceResponse::epoch)};
 
+template <>
+inline constexpr auto kColumns<EpochEnd> = Table{&EpochEnd::epoch, &EpochEnd::end};
+inline bool are_known_epochs(const std::vector<EpochEnd>& epochs) {
+    const auto is_not_rising = [](const EpochEnd& a, const EpochEnd& b) {
+        return a.epoch >= b.epoch || a.end >= b.end;
+    };
+    return epochs.size() <= KnownLog::kMaxEpochs && (epochs.empty() || epochs.front().end != Offset{}) &&
+           std::ranges::adjacent_find(epochs, is_not_rising) == epochs.end();
+}
+template <>
+inline constexpr auto kFields<KnownLog> =
+    Table{optional("epochs", &KnownLog::epochs).must_be("up to 8 pairs [epoch, end], both rising", are_known_epochs),
+          optional("topic_id", &KnownLog::topic_id), optional("at_most", &KnownLog::at_most)};
 template <>
 inline constexpr auto kFields<FetchRequest> = Table{optional("isolation", &FetchRequest::isolation),
                                                     optional("as_stored", &FetchRequest::as_stored),
@@ -36,7 +52,8 @@ inline constexpr auto kFields<FetchRequest> = Table{optional("isolation", &Fetch
                                                     always("plain", &FetchRequest::plain),
                                                     optional("any_replica", &FetchRequest::any_replica),
                                                     optional("filter", &FetchRequest::filter),
-                                                    optional("permitted", &FetchRequest::permitted)};
+                                                    optional("permitted", &FetchRequest::permitted),
+                                                    optional("known", &FetchRequest::known)};
 
 template <>
 inline constexpr auto kColumns<PlainRecord> = Table{&PlainRecord::offset, &PlainRecord::timestamp_ms, &PlainRecord::key,
@@ -46,6 +63,7 @@ template <>
 inline constexpr auto kFields<FetchResponse> = Table{optional("tombstone_horizon", &FetchResponse::tombstone_horizon),
                                                      optional("stable_end", &FetchResponse::stable_end),
                                                      optional("next_offset", &FetchResponse::next_offset),
+                                                     optional("epochs", &FetchResponse::epochs),
                                                      always("start", &FetchResponse::start),
                                                      always("end", &FetchResponse::end),
                                                      always("high_watermark", &FetchResponse::high_watermark),
@@ -69,13 +87,16 @@ inline bool read_place(FieldReader& reader, ListOffsetsRequest& request) {
 
 template <>
 inline constexpr auto kFields<ListOffsetsRequest> =
-    Table{optional("isolation", &ListOffsetsRequest::isolation), required("topic", &ListOffsetsRequest::topic),
+    Table{optional("isolation", &ListOffsetsRequest::isolation),
+          required("topic", &ListOffsetsRequest::topic),
           required("partition", &ListOffsetsRequest::partition),
           ComputedField<ListOffsetsRequest>{"at", write_place, read_place},
-          optional("any_replica", &ListOffsetsRequest::any_replica)};
+          optional("any_replica", &ListOffsetsRequest::any_replica),
+          optional("waited_ms", &ListOffsetsRequest::waited_ms)};
 
 template <>
-inline constexpr auto kFields<ListOffsetsResponse> = Table{always("offset", &ListOffsetsResponse::offset)};
+inline constexpr auto kFields<ListOffsetsResponse> =
+    Table{always("offset", &ListOffsetsResponse::offset), optional("last_epoch", &ListOffsetsResponse::last_epoch)};
 
 template <>
 inline constexpr auto kFields<PurgeRequest> =

@@ -99,6 +99,7 @@ bool read_field(MsgpackReader& reader, FieldName name, ProduceRequest& request, 
     if (name == "headers") return read_headers(reader, request.headers, why);
     if (name == "at_offset") return read_u64(reader, name, request.at_offset.emplace().value, why);
     if (name == "if_offset") return read_u64(reader, name, request.condition.if_offset.emplace().value, why);
+    if (name == "if_epoch") return read_u32(reader, name, request.condition.if_epoch.value, why);
     if (name == "min_offset") return read_u64(reader, name, request.min_offset.value, why);
     if (name == "if_absent") return read_flag(reader, name, request.condition.if_absent, why);
     if (name == "put") return read_flag(reader, name, request.is_put, why);

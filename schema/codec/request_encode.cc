@@ -20,13 +20,14 @@ void write_request_fields(Buffer& out, const ProduceRequest& request) {
     writer.map(1u + request.partition.has_value() + has_acks + request.merge_answers + request.key.has_value() + request.value.has_value() +
                request.timestamp_ms.has_value() + request.headers.has_value() + request.at_offset.has_value() +
                request.condition.if_offset.has_value() + request.condition.if_absent + (request.min_offset != Offset{}) +
-               !request.writer.empty() + request.is_put);
+               (request.condition.if_epoch != Epoch{}) + !request.writer.empty() + request.is_put);
     field("topic", request.topic);
     if (request.partition) field("partition", *request.partition);
     if (has_acks) field("acks", request.acks);
     if (request.merge_answers) field("merge", true);
     if (request.at_offset) field("at_offset", *request.at_offset);
     if (request.condition.if_offset) field("if_offset", *request.condition.if_offset);
+    if (request.condition.if_epoch != Epoch{}) field("if_epoch", request.condition.if_epoch);
     if (request.condition.if_absent) field("if_absent", true);
     if (request.min_offset != Offset{}) field("min_offset", request.min_offset);
     if (!request.writer.empty()) field("writer", request.writer);

@@ -25,7 +25,8 @@ class ProduceAnswer {
         text("\x94\x01");
         uint(correlation_id);
         text("\xA2ok");
-        *at_++ = static_cast<std::byte>(0x83 + (response.count > 1 ? 1 : 0) + (response.duplicate ? 1 : 0) + (response.append_time_ms != 0 ? 1 : 0));
+        *at_++ = static_cast<std::byte>(0x83 + (response.count > 1 ? 1 : 0) + (response.duplicate ? 1 : 0) + (response.append_time_ms != 0 ? 1 : 0) +
+                                        (response.epoch != Epoch{} ? 1 : 0));
         text("\xA9partition");
         uint(response.partition.value);
         text("\xA6offset");
@@ -40,6 +41,10 @@ class ProduceAnswer {
         if (response.append_time_ms != 0) {
             text("\xAE" "append_time_ms");
             uint(response.append_time_ms);
+        }
+        if (response.epoch != Epoch{}) {
+            text("\xA5" "epoch");
+            uint(response.epoch.value);
         }
     }
 
@@ -59,7 +64,7 @@ class ProduceAnswer {
         for (unsigned bits = 8u << width_log2; bits > 0; bits -= 8) *at_++ = static_cast<std::byte>(value >> (bits - 8) & 0xFF);
     }
 
-    static constexpr std::size_t kMostBytes = 128;  // six integers of 9 bytes, and 59 of text
+    static constexpr std::size_t kMostBytes = 128;  // seven integers of 9 bytes, and 65 of text
     std::array<std::byte, kMostBytes> bytes_;
     std::byte* at_ = bytes_.data();
 };

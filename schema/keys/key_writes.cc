@@ -20,7 +20,8 @@ Result<KeyWrite> plan_key_write(ByteView key, const KeyCondition& condition, con
     }
     if (!found.record || found.record->partition == write.partition) return write;
     const std::optional<Offset> present = found.record->value ? std::optional(found.record->offset) : std::nullopt;
-    if (!condition.holds_for(present)) return failed_condition(present);
+    if (!condition.holds_for(present ? std::optional(found.record->version()) : std::nullopt))
+        return failed_condition(present);
     if (!condition.empty()) write.condition = {own, !own};
     write.min_offset = std::max(write.min_offset, found.record->offset + 1);
     write.least_timestamp_ms = found.record->timestamp_ms;

@@ -46,6 +46,9 @@ foreach(story ${stories})
         set_tests_properties(cluster.${name} PROPERTIES RUN_SERIAL TRUE)
     endif()
 endforeach()
+if(TEST cluster.histories)
+    set_property(TEST cluster.histories APPEND PROPERTY ENVIRONMENT "PYTHONPATH=${PROJECT_SOURCE_DIR}/client/python")
+endif()
 # This test pauses a leader for a minute, so it starts first.
 set_tests_properties(cluster.fault_10_paused_leader PROPERTIES COST 100)
 

@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "client/cli/command_builder.h"
+#include "schema/key_condition.h"
 
 namespace sedge::cli {
 namespace {
@@ -31,11 +32,15 @@ void add_kv_format(CLI::App& command, KvArguments& arguments) {
                        "As for `sedge consume`: %k key, %v value, %o offset, %T timestamp, \\n");
 }
 
-CLI::Option* add_if_offset(CLI::App& command, KvArguments& arguments) {
+CLI::Option* add_if_version(CLI::App& command, KvArguments& arguments) {
+    const auto check = [](const std::string& text) {
+        return parse_key_version(text) ? "" : "must be a version such as 12.345, or an offset";
+    };
     return command
-        .add_option("--if-offset", arguments.if_offset, "Only if the key's value is still the one at this offset")
-        ->type_name("N")
-        ->transform(whole_number());
+        .add_option("--if-version,--if-offset", arguments.if_version,
+                    "Only if the key's value still has this version, which `kv get --json` shows")
+        ->type_name("V")
+        ->check(check);
 }
 
 }  // namespace
@@ -53,16 +58,16 @@ void add_kv_commands(CLI::App& app, Context& context) {
     add_kv_format(*add_key_verb(get, *arguments), *arguments);
     run(get, context, arguments, kv_get);
 
-    auto* put = add(*noun, "put", "Store a key's value", "sedge kv put settings boiler/setpoint 21 --if-offset 7",
+    auto* put = add(*noun, "put", "Store a key's value", "sedge kv put settings boiler/setpoint 21 --if-version 7.345",
                     kConditionNotes);
     add_key_verb(put, *arguments)->add_option("value", arguments->value, "The value (default: all of standard input)");
-    auto* if_offset = add_if_offset(*put, *arguments);
-    put->add_flag("--if-absent", arguments->if_absent, "Only if the key has no value")->excludes(if_offset);
+    auto* if_version = add_if_version(*put, *arguments);
+    put->add_flag("--if-absent", arguments->if_absent, "Only if the key has no value")->excludes(if_version);
     run(put, context, arguments, kv_put);
 
     auto* remove =
         add(*noun, "delete", "Delete a key's value", "sedge kv delete settings boiler/setpoint", kConditionNotes);
-    add_if_offset(*add_key_verb(remove, *arguments), *arguments);
+    add_if_version(*add_key_verb(remove, *arguments), *arguments);
     run(remove, context, arguments, kv_delete);
 
     auto* list = add(*noun, "list", "List the keys with their last values", "sedge kv list settings 'boiler/#'",

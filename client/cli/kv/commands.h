@@ -21,7 +21,7 @@ struct KvArguments {
     std::string topic;
     std::string key;
     std::optional<std::string> value;  // absent: standard input
-    std::optional<std::uint64_t> if_offset;
+    std::string if_version;
     bool if_absent = false;
     std::vector<std::string> filters;
     std::optional<std::string> format;

@@ -14,6 +14,7 @@
 #include "client/cli/stop_signal.h"
 #include "client/key_values.h"
 #include "schema/keys/key_writes.h"
+#include "schema/keys/last_value_table.h"
 #include "schema/text/json_views.h"
 #include "schema/util/format.h"
 #include "schema/util/printable.h"
@@ -50,6 +51,7 @@ class KeyPrinter {
         append(ConsumerRecord{view_of(record), topic_, record.partition, record.offset,
                               record.origin ? &origins : nullptr},
                out);
+        if (is_json_) out.insert(out.rfind('}'), formatted(R"(,"version":"{}")", to_string(record.version())));
     }
 
   private:
@@ -78,7 +80,8 @@ std::string key_in_topic(const KvArguments& arguments) {
 }
 
 KeyCondition condition_of(const KvArguments& arguments) {
-    return {arguments.if_offset ? std::optional(Offset{*arguments.if_offset}) : std::nullopt, arguments.if_absent};
+    const std::optional<KeyVersion> version = parse_key_version(arguments.if_version);
+    return version ? KeyCondition::if_version(*version) : KeyCondition{std::nullopt, arguments.if_absent};
 }
 
 bool looks_like_filter(const std::string& key) {
@@ -180,7 +183,7 @@ int kv_delete(const Context& context, const KvArguments& arguments) {
     KeyValues store(context.connect_options(), context.timeout_ms);
     std::string outcome = "deleted";
     // A key may contain wildcards, so only a lookup can tell it from a filter.
-    if (looks_like_filter(arguments.key) && !arguments.if_offset) {
+    if (looks_like_filter(arguments.key) && arguments.if_version.empty()) {
         const auto found = store.get(arguments.topic, as_bytes(arguments.key));
         if (!found.ok() && !can_write_without_lookup(found.status().code, {}))
             return report_kv_failure(context, store, "delete " + key_in_topic(arguments), arguments.topic,

@@ -123,6 +123,10 @@ class OffsetOutOfRangeError(SedgeError):
     code = "offset_out_of_range"
 
 
+class LogChangedError(OffsetOutOfRangeError):
+    code = "log_changed"
+
+
 class DamagedError(SedgeError):
     code = "damaged"
 

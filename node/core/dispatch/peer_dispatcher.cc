@@ -80,7 +80,9 @@ bool PeerDispatcher::dispatch(Now now, const PeerEnvelope& envelope, InboundMess
         case PeerKind::compact_report:
             return !are_both_admitted(envelope) || to_.compactions.on_peer_message(now, envelope);
         case PeerKind::log_question: return to_.recovery.on_log_question(envelope);
-        case PeerKind::log_state: return to_.replicas.on_log_state(now, envelope);
+        case PeerKind::log_state:
+            to_.end_recall.on_log_state(envelope);
+            return to_.replicas.on_log_state(now, envelope);
 
         case PeerKind::stream_offer:
         case PeerKind::stream_ack: return reject_if_superseded(envelope) || to_.stream.on_peer(now, envelope);

@@ -15,6 +15,7 @@
 #include "node/core/replication/stream/stream_lane.h"
 #include "node/core/startup/incarnations.h"
 #include "node/core/startup/join_service.h"
+#include "node/core/topics/end_recall.h"
 #include "node/core/topics/purge_service.h"
 
 namespace sedge::node {
@@ -38,6 +39,7 @@ struct PeerReceivers {
     PurgeService& purges;
     TransactionService& transactions;
     CompactService& compactions;
+    EndRecall& end_recall;
 };
 
 class PeerDispatcher {

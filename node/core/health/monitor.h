@@ -43,6 +43,9 @@ class Monitor final : public TopicListener,
     }
 
     std::optional<NodeId> witness_node() const override;
+    bool can_witness() const override {
+        return witness_node() != options_.node_id || groups_.loaded_coordinator() != nullptr;
+    }
     Offset witnessed_end(const PartitionId& id) const override;
 
     // The log's start, as the node that coordinates the groups knows it. A follower's own may be higher.

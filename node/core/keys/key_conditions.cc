@@ -72,7 +72,10 @@ std::optional<Status> KeyConditions::check(Now now, const Write& write, Topic& t
         last = {each.offset, each.record.value.has_value()};
         may_be_aborted = each.batch.is_transactional;
     });
-    if (!may_be_aborted && write.request.condition.holds_for(offset_of_value(last)))
+    const auto version_at = [&](Offset offset) {
+        return KeyVersion{offset, partition.position_at(offset + 1).last_epoch};
+    };
+    if (!may_be_aborted && write.request.condition.holds_for(offset_of_value(last).transform(version_at)))
         return skip_to(now, topic, partition, write.request.min_offset);
     if (last && last->offset >= indexed_end)
         return wait(now, write, partition, last->offset + 1, may_be_aborted ? std::nullopt : last);

@@ -162,6 +162,7 @@ void KeyLookups::on_read(Now now, std::uint64_t read_id, ReadResult& result) {
 KeyLookups::Step KeyLookups::respond(const Lookup& lookup, std::optional<KeyRecord> record) {
     if (!responder_.accounts().may_ask(lookup.from)) return reject(lookup, unread_answers());
     const TopicDescription& topic = catalogue_.find(lookup.partition.topic)->description;
+    if (record) record->epoch = catalogue_.find(lookup.partition)->position_at(record->offset + 1).last_epoch;
     GetKeyResponse response{
         std::move(record), {}, topic.partitions, lookup.has_met_stray || topic.config.grown_from == kUnknownGrowth};
     if (topic.config.compacts && response.record && response.record->value)

@@ -42,6 +42,7 @@ struct Topic {
     enum class Confirmation : std::uint8_t { none, requested, done };
     Confirmation confirmation = Confirmation::none;
     bool is_agreed = false;  // it was known to be chosen since this start: whatever else is known later is newer
+    bool awaits_ends = false;  // its partitions without a register take no requests here; see end_recall.h
     bool is_ending = false;  // no register holds it any more, and it takes no requests; see stale_topics.h
     std::uint64_t is_new_until_ms = 0;  // monotonic; until then health does not expect leaders and full ISRs
     std::uint64_t is_moving_until_ms = 0;  // likewise for the leaders of its moving partitions

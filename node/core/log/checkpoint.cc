@@ -57,7 +57,7 @@ void write_retention(MsgpackWriter& writer, const RetentionLog& log) {
     for (const RetentionLog::Piece& piece : log.pieces()) writer.uint(piece.running_ms);
 }
 
-constexpr std::uint32_t kPlainFields = 6, kReplicatedFields = 10, kFieldsWithLost = 11, kFieldsWithDamage = 12;
+constexpr std::uint32_t kOldPlainFields = 6, kPlainFields = 7, kReplicatedFields = 10, kFieldsWithLost = 11, kFieldsWithDamage = 12;
 
 void write_undo(MsgpackWriter& writer, const ReplicaLog::Undo& undo) {
     writer.array(undo.before ? 8 + history_fields(*undo.before) : 6);
@@ -68,10 +68,14 @@ void write_undo(MsgpackWriter& writer, const ReplicaLog::Undo& undo) {
     write_history(writer, *undo.before);
 }
 
-void write_log(MsgpackWriter& writer, const ReplicaLog& log, Offset high_watermark) {
+void write_lineage(MsgpackWriter& writer, const Lineage& lineage) {
+    writer.array(2 * size_of(lineage.steps()));
+    for (const Lineage::Step& step : lineage.steps()) write_uints(writer, {step.epoch.value, step.first.value});
+}
+
+void write_log(MsgpackWriter& writer, const ReplicaLog& log, const Lineage& lineage, Offset high_watermark) {
     write_uints(writer, {high_watermark.value, log.seen_epoch.value});
-    writer.array(2 * size_of(log.lineage.steps()));
-    for (const Lineage::Step& step : log.lineage.steps()) write_uints(writer, {step.epoch.value, step.first.value});
+    write_lineage(writer, lineage);
     writer.array(static_cast<std::uint32_t>(std::count_if(log.undo.begin(), log.undo.end(),
                                                           [&](const auto& undo) { return undo.base >= high_watermark; })));
     for (const ReplicaLog::Undo& undo : log.undo)
@@ -97,7 +101,7 @@ void write_partition(MsgpackWriter& writer, const Partition& partition, std::siz
     write_uints(writer, {partition.start.value, partition.end.value, partition.last_epoch.value, log == nullptr ? kNoLogId : log->id.value});
     write_retention(writer, partition.retention);
     write_producers(writer, partition.producers);
-    if (log != nullptr) write_log(writer, *log, committed);
+    log == nullptr ? write_lineage(writer, partition.lineage) : write_log(writer, *log, partition.lineage, committed);
 }
 
 // How many exact aborted ranges each log may write, so that all logs together write at most `in_all`.
@@ -190,20 +194,24 @@ bool read_undo(MsgpackReader& reader, ReplicaLog::Undo& undo) {
     return *fields > 8 && read_uints(reader, producer.epoch, producer.last_used_ms) && read_history(reader, *fields - 8, producer);
 }
 
-bool read_log(MsgpackReader& reader, Partition& partition) {
-    ReplicaLog& log = *partition.log;
-    if (!read_uints(reader, partition.high_watermark.value, log.seen_epoch.value)) return false;
-    partition.high_watermark = std::max(partition.high_watermark, partition.start);  // older versions wrote it lower after retention
-    if (partition.high_watermark > partition.end) return false;
-    log.stored_watermark = partition.high_watermark;
+bool read_lineage(MsgpackReader& reader, Lineage& out) {
     const auto numbers = reader.array();
     if (!numbers || *numbers % 2 != 0) return false;
     std::vector<Lineage::Step> steps(*numbers / 2);
     for (Lineage::Step& step : steps)
         if (!read_uints(reader, step.epoch.value, step.first.value)) return false;
     auto lineage = Lineage::from_steps(std::move(steps));
-    if (!lineage) return false;
-    log.lineage = std::move(*lineage);
+    if (lineage) out = std::move(*lineage);
+    return lineage.has_value();
+}
+
+bool read_log(MsgpackReader& reader, Partition& partition) {
+    ReplicaLog& log = *partition.log;
+    if (!read_uints(reader, partition.high_watermark.value, log.seen_epoch.value)) return false;
+    partition.high_watermark = std::max(partition.high_watermark, partition.start);  // older versions wrote it lower after retention
+    if (partition.high_watermark > partition.end) return false;
+    log.stored_watermark = partition.high_watermark;
+    if (!read_lineage(reader, partition.lineage)) return false;
     const auto undos = reader.array();
     if (!undos) return false;
     for (std::uint32_t i = 0; i < *undos; ++i)
@@ -238,12 +246,16 @@ bool read_partition(MsgpackReader& reader, Partition& partition, bool with_runni
         partition.transactions = std::make_unique<TransactionLog>(Offset{});
         if (!partition.transactions->read(reader)) return false;
     }
-    if (fields != kPlainFields && (fields < kReplicatedFields || fields > kFieldsWithDamage)) return false;
+    if (fields != kOldPlainFields && fields != kPlainFields && (fields < kReplicatedFields || fields > kFieldsWithDamage)) return false;
     if (!read_uints(reader, partition.start.value, partition.end.value, partition.last_epoch.value, log_id)) return false;
     if (partition.start > partition.end) return false;
     partition.high_watermark = partition.end;
     if (!read_retention(reader, partition.retention, with_running_time) || !read_producers(reader, partition.producers)) return false;
-    if (fields == kPlainFields) return true;
+    if (fields == kPlainFields) return read_lineage(reader, partition.lineage);
+    if (fields == kOldPlainFields) {
+        partition.lineage = Lineage::of_unreplicated(partition.start, partition.end, partition.last_epoch);
+        return true;
+    }
     partition.log = std::make_unique<ReplicaLog>();
     partition.log->id = LogId{log_id};
     if (!read_log(reader, partition) || (fields != kReplicatedFields && !read_lost(reader, partition))) return false;

@@ -1,7 +1,7 @@
 // The core's whole durable state at one point of the journal's stream, as bytes: the first entry of every segment.
 //
 //   "SGCK" u16 version u16 0 u32 crc32c(body) body; body = msgpack [topic...], topic = [description, [partition...]],
-//   partition = [start, end, last_epoch, log_id, retention, producers]; log_id is 0 until logs are replicated. Of a replicated one also
+//   partition = [start, end, last_epoch, log_id, retention, producers]; log_id is 0 without replicas, and from format 5 on the lineage follows. Of a replicated one
 //               high_watermark, seen_epoch, lineage, undo, and, if there are any, the records that are lost: [from, to, ...]; and true if others may be missing
 //   retention = [open_since_ms, base, bytes, newest_ms, ...]: a piece is three integers, base and newest_ms counted from the piece before
 //               version 2 adds a second array behind it: [open_since_running_ms, running_ms of each piece, ...]

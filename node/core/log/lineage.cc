@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cassert>
+#include <utility>
 
 namespace sedge::node {
 
@@ -18,6 +19,28 @@ void Lineage::on_append(Epoch epoch, Offset offset) {
     if (!steps_.empty() && steps_.back().epoch == epoch) return;
     assert(steps_.empty() || (steps_.back().epoch < epoch && steps_.back().first < offset));
     steps_.push_back({epoch, offset});
+}
+
+void Lineage::on_unreplicated_append(Epoch epoch, Offset offset, Offset start) {
+    constexpr std::size_t kMaxSteps = 16;  // each start of the node adds one, and a checkpoint has them all
+    if (!steps_.empty() && steps_.back().epoch == epoch) return;
+    // Before 0.4, a new identity could lower a node's epoch.
+    if (!steps_.empty() && (steps_.back().epoch > epoch || steps_.back().first >= offset)) {
+        steps_.clear();
+        if (start < offset) on_append(Epoch{}, start);
+    }
+    on_append(epoch, offset);
+    if (steps_.size() <= kMaxSteps) return;
+    steps_.erase(steps_.begin() + 1);
+    steps_.front().epoch = {};
+}
+
+std::vector<EpochEnd> Lineage::ends_below(Offset offset) const {
+    std::vector<EpochEnd> ends;
+    auto step = std::ranges::lower_bound(steps_, offset, {}, &Step::first);
+    for (; step != steps_.begin() && std::prev(step)->epoch != Epoch{} && ends.size() < KnownLog::kMaxEpochs; offset = step->first)
+        ends.insert(ends.begin(), EpochEnd{(--step)->epoch, offset});
+    return ends;
 }
 
 void Lineage::truncate(Offset end) {
@@ -81,6 +104,18 @@ Offset common_end_with_leader(const Lineage& follower, Offset follower_end, cons
     if (was_unreplicated && (steps.size() == 1 || follower.last_epoch() < steps[1].epoch))
         return std::min(follower_end, end_of(steps, 0, leader_end));
     return common_end(follower, follower_end, leader, leader_end);
+}
+
+Offset common_end_with_reader(const KnownLog& reader, const Lineage& leader, Offset leader_end) {
+    const auto [last_epoch, position] = reader.epochs.back();
+    if (reader.at_most) {
+        const auto later = std::ranges::upper_bound(leader.steps(), last_epoch, {}, &Lineage::Step::epoch);
+        return std::min(position, later == leader.steps().end() ? leader_end : later->first);
+    }
+    if (leader.last_epoch() == last_epoch) return std::min(position, leader_end);  // the usual case
+    Lineage read;
+    for (Offset first; const EpochEnd& each : reader.epochs) read.on_append(each.epoch, std::exchange(first, each.end));
+    return common_end_with_leader(read, position, leader, leader_end);
 }
 
 }  // namespace sedge::node

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "schema/ids.h"
+#include "schema/request.h"
 
 namespace sedge::node {
 
@@ -20,12 +21,14 @@ class Lineage {
         bool operator==(const Step&) const = default;
     };
 
-    // The lineage of a log that was written without replicas, and so without one. Only the epoch of its last record is known: a step of
+    // Of a log without replicas that a release before 0.5 has stored. Only the epoch of its last record is known: a step of
     // epoch 0 stands for all before it.
     static Lineage of_unreplicated(Offset start, Offset end, Epoch last_epoch);
 
     // A batch of `epoch` was appended at `offset`. Requires epochs and offsets that never go back.
     void on_append(Epoch epoch, Offset offset);
+    // The same for a log without replicas, which begins at `start`. A step of epoch 0 takes the place of all but its newest epochs.
+    void on_unreplicated_append(Epoch epoch, Offset offset, Offset start);
     // Everything from `end` on was cut off.
     void truncate(Offset end);
     // Everything below `start` is gone; the epoch that holds `start` stays.
@@ -37,6 +40,9 @@ class Lineage {
     std::optional<Epoch> epoch_of(Offset offset) const;
     // Where the first epoch after that of `offset` begins; the highest offset if there is none.
     Offset epoch_end(Offset offset) const;
+
+    // What a reader at `offset` should know: the last epochs below it. Empty if the one before `offset` is not known.
+    std::vector<EpochEnd> ends_below(Offset offset) const;
 
     // From steps in rising order; nullopt otherwise (they may come from a disk or a peer).
     static std::optional<Lineage> from_steps(std::vector<Step> steps);
@@ -51,5 +57,7 @@ class Lineage {
 Offset common_end(const Lineage& mine, Offset my_end, const Lineage& theirs, Offset their_end);
 // The same, also for a follower that has copied a part of what the leader wrote without replicas.
 Offset common_end_with_leader(const Lineage& follower, Offset follower_end, const Lineage& leader, Offset leader_end);
+// The same for a reader, which must know an epoch.
+Offset common_end_with_reader(const KnownLog& reader, const Lineage& leader, Offset leader_end);
 
 }  // namespace sedge::node

@@ -4,7 +4,7 @@
 
 namespace sedge::node {
 
-bool is_more_complete(const LogPosition& log, const LogPosition& than) {
+bool is_more_complete(const LogTip& log, const LogTip& than) {
     // A log without records may begin at any offset, after retention, and has no epoch to compare.
     if (!log.last_epoch || !than.last_epoch) return log.end > than.end;
     return std::pair(*log.last_epoch, log.end) > std::pair(*than.last_epoch, than.end);
@@ -29,7 +29,7 @@ void LogComparison::on_follower_progress(Offset durable_end, Offset leader_water
     if (leader_watermark > target_->end) trust();
 }
 
-LogComparison::Decision LogComparison::decide(std::uint64_t now_ms, Epoch won, const LogPosition& own,
+LogComparison::Decision LogComparison::decide(std::uint64_t now_ms, Epoch won, const LogTip& own,
                                               std::span<const IsrWitness> others, std::uint64_t isr_wait_ms,
                                               std::uint64_t all_reports_ms) {
     using Action = Decision::Action;

@@ -17,12 +17,12 @@
 
 namespace sedge::node {
 
-struct LogPosition {
+struct LogTip {
     std::optional<Epoch> last_epoch;  // absent: the log has never held a record
     Offset end;
 };
 
-bool is_more_complete(const LogPosition& log, const LogPosition& than);
+bool is_more_complete(const LogTip& log, const LogTip& than);
 
 // What the winner of an epoch knows about another member of the ISR.
 struct IsrWitness {
@@ -34,7 +34,7 @@ struct IsrWitness {
     };
     NodeId node;
     State state = State::away;
-    LogPosition position;
+    LogTip position;
 };
 
 // One per replicated partition and incarnation.
@@ -60,7 +60,7 @@ class LogComparison {
     bool is_complete_through(Epoch epoch) const { return is_trusted_ || caught_up_in_ == epoch; }
 
     // --- The comparison, repeated until it decides ---
-    Decision decide(std::uint64_t now_ms, Epoch won, const LogPosition& own, std::span<const IsrWitness> others,
+    Decision decide(std::uint64_t now_ms, Epoch won, const LogTip& own, std::span<const IsrWitness> others,
                     std::uint64_t isr_wait_ms, std::uint64_t all_reports_ms = kAllReportsMs);
     // The node with the more complete log is asked whether that log can lead.
     bool may_ask(std::uint64_t now_ms) const { return now_ms >= next_question_ms_; }

@@ -10,7 +10,7 @@ namespace sedge::node {
 
 std::vector<SharedBytes> lost_batches(const Partition& partition, Offset from, Offset to) {
     std::vector<SharedBytes> batches;
-    const Lineage& history = partition.log->lineage;
+    const Lineage& history = partition.lineage;
     const auto steps = history.steps();
     while (from < to) {
         const auto next = std::ranges::find_if(steps, [from](const Lineage::Step& step) { return step.first > from; });

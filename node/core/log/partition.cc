@@ -27,6 +27,10 @@ void settle_transactions(Partition& partition) {
 Partition::Partition(PartitionId partition_id) : id(partition_id) {}
 Partition::~Partition() = default;
 
+ReadPosition Partition::position_at(Offset offset) const {
+    return {offset, offset <= start || offset > end ? Epoch{} : lineage.epoch_of(Offset{offset.value - 1}).value_or(Epoch{})};
+}
+
 bool Partition::is_leader() const { return role != nullptr && role->leads(); }
 
 bool Partition::is_unconfirmed() const { return log != nullptr && log->seen_epoch == Epoch{} && start < end; }
@@ -61,8 +65,10 @@ void Partition::on_append(const BatchHeader& batch, const RetentionPolicy& polic
                           std::size_t& known_producers, std::uint64_t running_ms) {
     // A leader does not know the epoch of lost records that were written without replicas.
     const Epoch epoch = batch.is_lost ? std::max(batch.epoch, last_epoch) : batch.epoch;
-    if (log != nullptr) {
-        log->lineage.on_append(epoch, batch.base_offset);
+    if (log == nullptr) {
+        lineage.on_unreplicated_append(epoch, batch.base_offset, start);
+    } else {
+        lineage.on_append(epoch, batch.base_offset);
         const ProducerTable::Producer* known = batch.producer_id == ProducerId{} ? nullptr : producers.find(batch.producer_id);
         log->undo.push_back({batch.base_offset, batch.size_bytes, last_epoch, batch.producer_id,
                              known == nullptr ? std::nullopt : std::optional(*known), producers.clock()});
@@ -96,6 +102,7 @@ void Partition::on_cursor_moved(const OriginTable& change) {
 
 void Partition::move_start(Offset to) {
     start = to;
+    lineage.forget_below(to);
     retention.on_start_moved(to, end);
     if (transactions != nullptr) transactions->move_start(to);
     settle_transactions(*this);
@@ -103,7 +110,6 @@ void Partition::move_start(Offset to) {
     // Only committed records go at the beginning, and a restart may not know yet that they were.
     high_watermark = std::max(high_watermark, to);
     on_watermark_stored(to);
-    log->lineage.forget_below(to);
     std::erase_if(log->lost, [to](const ReplicaLog::Lost& lost) { return lost.to <= to; });
     if (!log->lost.empty()) log->lost.front().from = std::max(log->lost.front().from, to);
     std::erase_if(log->damage, [to](const ReplicaLog::Damage& damage) { return damage.to <= to; });
@@ -121,7 +127,7 @@ bool Partition::cut_off(Offset to, std::size_t& known_producers) {
         log->undo.pop_back();
     }
     known_producers += producers.size();
-    log->lineage.truncate(to);
+    lineage.truncate(to);
     if (transactions != nullptr) transactions->truncate(to);
     if (origins != nullptr) origins->truncate(to);
     if (origins != nullptr && origins->empty()) origins.reset();
@@ -150,13 +156,14 @@ void Partition::begin_log(LogId log_id, Offset at, std::size_t& known_producers)
     retention = {};
     recent.reset();
     last_epoch = {};
+    lineage = {};
     start = end = high_watermark = at;
 }
 
 void Partition::adopt_log(LogId log_id) {
     log = std::make_unique<ReplicaLog>();
     log->id = log_id;
-    log->lineage = Lineage::of_unreplicated(start, end, last_epoch);
+    if (start >= end) lineage = {};
     log->stored_watermark = end;
     ++life;
 }

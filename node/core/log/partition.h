@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "node/core/log/compacted/compacted_log.h"
+#include "node/core/log/lineage.h"
 #include "node/core/log/origins/origin_table.h"
 #include "node/core/log/partition_register.h"
 #include "node/core/log/producer_table.h"
@@ -57,6 +58,7 @@ struct Partition {
     bool is_elsewhere = false;  // only other nodes keep the partition
     bool has_lingering = false;  // see LingeringProduces
     std::uint32_t rewrites = 0;  // changes when offsets that could be read get other content: by a new log, or by compaction
+    Lineage lineage;
     ProducerTable producers;
     // Null while the log has no open and no aborted transaction, and ends with a record.
     std::unique_ptr<TransactionLog> transactions;
@@ -87,6 +89,8 @@ struct Partition {
     // Of a topic that converges: compaction ends here, because later records may not be settled. KeySettler maintains it.
     Offset winners_last_to;
 
+    // The position of a reader that has read the log up to `offset`.
+    ReadPosition position_at(Offset offset) const;
     // True if this node keeps one of several replicas of the partition.
     bool is_replicated() const { return role != nullptr; }
     // True if the partition is replicated and this node may append to it.

@@ -1,4 +1,4 @@
-// What a log that has replicas remembers beside its records: whose it is, who wrote what, and how to take back what is not committed.
+// What a log that has replicas remembers beside its records: whose it is, and how to take back what is not committed.
 //
 // Invariant: everything here is a function of the partition's journal entries in order, so that a restart restores it. Only what
 // lies at or above `stored_watermark` can be cut off; for each batch there `undo` has the state before it.
@@ -9,7 +9,6 @@
 #include <optional>
 #include <vector>
 
-#include "node/core/log/lineage.h"
 #include "node/core/log/partition_register.h"
 #include "node/core/log/producer_table.h"
 #include "schema/ids.h"
@@ -48,7 +47,6 @@ struct ReplicaLog {
     LogId id;
     bool is_damaged = false;    // committed records may be missing: it is made anew as soon as another log has them
     Epoch seen_epoch;           // the highest one that this node may act in: an entry said so
-    Lineage lineage;
     Offset stored_watermark;    // the high watermark as the journal has it; the true one is at least this
     std::uint64_t told_ms = 0;  // when a tick of this start stored it last
     std::deque<Undo> undo;      // oldest first

@@ -13,7 +13,7 @@ void ReplicaRole::begin_epoch() {
 
 void ReplicaRole::become_leader(std::uint64_t now_ms, LeaderReplicas replicas) {
     assert(std::holds_alternative<std::monostate>(role_) && replicas.chosen().epoch == epoch_);
-    role_.emplace<LeaderRole>(std::move(replicas));
+    role_.emplace<LeaderRole>(now_ms, std::move(replicas));
     since_ms_ = now_ms;
     comparison.trust();
 }

@@ -31,22 +31,28 @@ void PullPositionsService::on_request(const ConnectionId& from, std::uint64_t co
     for (const GroupOffset& each : request.offsets) {
         if ((catalogue_.find(each.topic) != nullptr || each.topic.find('*') != std::string_view::npos) &&
             users_.allows(from.principal, Operation::read, ResourceKind::topic, each.topic))
-            commit.offsets.push_back({each.topic, each.partition, each.offset});
+            commit.offsets.push_back(each);
     }
-    if (commit.offsets.empty()) return responder_.respond(from, correlation_id, CommitOffsetsResponse{});
+    const bool is_question = request.offsets.empty();
+    if (is_question ? lacks_groups() : commit.offsets.empty())
+        return responder_.respond(from, correlation_id, DescribeGroupResponse{});
     if (running_ >= kMaxRunningNotes || !responder_.accounts().begin_wait(from))
         return responder_.reject(from, correlation_id,
                                  {ErrorCode::busy, "too many positions are being noted; try again"});
     ++running_;
-    requests_.ask(commit, [this, from, correlation_id](Now, const ResponseBody& response, const auto& /*batches*/) {
-        --running_;
-        responder_.accounts().end_wait(from);
-        const auto* error = std::get_if<ErrorResponse>(&response);
-        if (error == nullptr) return responder_.respond(from, correlation_id, CommitOffsetsResponse{});
-        // The link is to repeat the request here, and not to look for the coordinator.
-        const ErrorCode code = is_retriable(error->status.code) ? ErrorCode::busy : error->status.code;
-        responder_.reject(from, correlation_id, {code, error->status.message});
-    });
+    requests_.ask(is_question ? RequestBody(DescribeGroupRequest{*group}) : RequestBody(commit),
+                  [this, from, correlation_id](Now, const ResponseBody& response, const auto& /*batches*/) {
+                      --running_;
+                      responder_.accounts().end_wait(from);
+                      const auto* error = std::get_if<ErrorResponse>(&response);
+                      if (const auto* noted = std::get_if<DescribeGroupResponse>(&response))
+                          return responder_.respond(from, correlation_id, *noted);
+                      if (error == nullptr || error->status.code == ErrorCode::unknown_group)
+                          return responder_.respond(from, correlation_id, DescribeGroupResponse{});
+                      // The link is to repeat the request here, and not to look for the coordinator.
+                      const ErrorCode code = is_retriable(error->status.code) ? ErrorCode::busy : error->status.code;
+                      responder_.reject(from, correlation_id, {code, error->status.message});
+                  });
 }
 
 }  // namespace sedge::node

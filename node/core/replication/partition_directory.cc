@@ -16,7 +16,7 @@ bool PartitionDirectory::keeps_here(const Topic& topic, PartitionIndex index) co
 
 bool PartitionDirectory::leads_here(const Topic& topic, PartitionIndex index) const {
     return has_register(topic.description, index) ? is_led_here(topic.partitions[index.value].get())
-                                                  : keeps_here(topic, index);
+                                                  : keeps_here(topic, index) && !topic.awaits_ends;
 }
 
 bool PartitionDirectory::follows_closely(Now now, const Partition& partition) const {

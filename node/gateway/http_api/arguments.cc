@@ -7,6 +7,7 @@
 #include "schema/text/ascii.h"
 #include "schema/util/closest_name.h"
 #include "schema/util/format.h"
+#include "schema/util/join.h"
 #include "schema/util/quantity.h"
 
 namespace sedge::gateway {

@@ -10,6 +10,7 @@
 #include "node/gateway/http_api/positions.h"
 #include "node/gateway/http_api/routes.h"
 #include "node/gateway/session/fetching.h"
+#include "node/gateway/session/partition_fetcher.h"
 #include "schema/batch/batch_assembly.h"
 #include "schema/util/format.h"
 
@@ -66,7 +67,7 @@ class RecordRead : public std::enable_shared_from_this<RecordRead> {
 
   private:
     struct Source {
-        ReadProgress progress;
+        ReadProgress progress;  // without `next`
         bool has_leader = false;
         bool has_offset = false;
         std::uint64_t quota = 0;  // the most records that it may add
@@ -74,34 +75,38 @@ class RecordRead : public std::enable_shared_from_this<RecordRead> {
         std::optional<Offset> end{};  // where the read's isolation lets it end
         std::uint32_t empty_fetches = 0;
         Offset described_high_watermark{};
+        LogPosition position{};
+        bool is_in_doubt = false;  // the log ends at the position, but in another epoch
 
         // In offsets, some of which may hold no record.
-        std::uint64_t lag() const { return end ? *end - std::min(*end, progress.next) : 0; }
+        std::uint64_t lag() const { return end ? *end - std::min(*end, position.next()) : 0; }
     };
 
     void on_topic(const TopicInfo& topic, PartitionList partitions);
-    void set_offset(PartitionIndex partition, Offset offset);
+    void set_offset(const PartitionOffset& at);
     void apply_group();
     void apply_position();
     void find_ends();
-    void set_end(Source& source, Offset end) const;
+    void set_end(Source& source, const ListOffsetsResponse& listed) const;
     std::vector<Source*> share_limit();
     void read_backlog();
     void fetch(Source& source, const ApiCall::Task& done);
     void await_records(Source& source);
     FetchRequest fetch_request(const Source& source, std::uint32_t wait_ms) const;
-    bool skip_missing(Source& source, const ErrorResponse& error);
-    void take_records(Source& source, const Reply& reply);
-    bool take_record(Source& source, Offset offset, const RecordView& record,
+    bool take_event(Source& source, const FetchEvent& event);
+    void take_records(Source& source, const FetchEvent& event);
+    bool take_record(Source& source, Offset offset, Epoch epoch, const RecordView& record,
                      const std::optional<RecordOrigins>& origins);
     void note_failure(const Source& source, const Status& status);
+    bool has_news() const { return output_bytes_ != 0 || !failure_.ok() || !skipped_.empty() || !rewound_.empty(); }
     void respond();
 
     ApiCall& call_;
     const ReadOptions options_;
     TopicId id_;
     std::vector<Source> sources_;  // sorted by partition
-    std::vector<SkippedOffsets> skipped_;
+    std::vector<SkippedOffsets> skipped_, rewound_;
+    std::uint64_t spare_quota_ = 0;  // for a partition that goes back
     std::uint64_t fetch_bytes_ = 0;
     std::uint64_t output_bytes_ = 0;
     Status failure_;
@@ -118,7 +123,14 @@ void RecordRead::start() {
 
 void RecordRead::on_topic(const TopicInfo& topic, PartitionList partitions) {
     id_ = topic.id;
-    const OffsetList named = options_.cursor ? options_.cursor->offsets : OffsetList();
+    OffsetList named = options_.cursor ? options_.cursor->offsets : OffsetList();
+    if (options_.cursor && !options_.cursor->topic.empty() && options_.cursor->topic != topic_mark(id_)) {
+        std::erase_if(named, [&](const PartitionOffset& each) { return !check_partition(topic, each.partition).ok(); });
+        for (PartitionOffset& each : named) {
+            rewound_.push_back({each.partition, each.offset, {}, "the topic was deleted and created again"});
+            each = {each.partition, {}};
+        }
+    }
     if (!named.empty()) {
         if (const Status status = check_partition(topic, named.back().partition); !status.ok())
             return call_.fail(status);
@@ -138,16 +150,17 @@ void RecordRead::on_topic(const TopicInfo& topic, PartitionList partitions) {
         sources_.back().described_high_watermark = described.high_watermark;
         sources_.back().progress.stable_end = described.stable_end;
     }
-    for (const PartitionOffset& each : named) set_offset(each.partition, each.offset);
+    for (const PartitionOffset& each : named) set_offset(each);
     options_.group ? apply_group() : apply_position();
 }
 
 // The first offset that a partition is given counts.
-void RecordRead::set_offset(PartitionIndex partition, Offset offset) {
+void RecordRead::set_offset(const PartitionOffset& at) {
+    const PartitionIndex partition = at.partition;
     const auto source =
         std::ranges::lower_bound(sources_, partition, {}, [](const Source& each) { return each.progress.partition; });
     if (source == sources_.end() || source->progress.partition != partition) return;
-    if (!std::exchange(source->has_offset, true)) source->progress.next = offset;
+    if (!std::exchange(source->has_offset, true)) source->position = LogPosition({at.offset, at.last_epoch}, id_);
 }
 
 void RecordRead::apply_group() {
@@ -156,7 +169,7 @@ void RecordRead::apply_group() {
             return error->status.code == ErrorCode::unknown_group ? apply_position() : call_.fail(error->status);
         }
         for (const CommittedOffset& each : std::get<DescribeGroupResponse>(reply.body).offsets) {
-            if (each.topic == call_.name()) set_offset(each.partition, each.offset);
+            if (each.topic == call_.name()) set_offset({each.partition, each.offset, each.last_epoch});
         }
         apply_position();
     });
@@ -168,7 +181,7 @@ void RecordRead::apply_position() {
         if (!source.has_offset) rest.push_back(source.progress.partition);
     }
     find_offsets(call_, call_.name(), rest, options_.position, [self = shared_from_this()](const OffsetList& offsets) {
-        for (const PartitionOffset& each : offsets) self->set_offset(each.partition, each.offset);
+        for (const PartitionOffset& each : offsets) self->set_offset(each);
         self->find_ends();
     });
 }
@@ -189,7 +202,7 @@ void RecordRead::find_ends() {
             if (const ErrorResponse* error = reply.error()) {
                 self->note_failure(source, error->status);
             } else {
-                self->set_end(source, std::get<ListOffsetsResponse>(reply.body).offset);
+                self->set_end(source, std::get<ListOffsetsResponse>(reply.body));
             }
             done();
         });
@@ -197,7 +210,9 @@ void RecordRead::find_ends() {
     call_.for_each(asked.size(), find_end, [self] { self->read_backlog(); });
 }
 
-void RecordRead::set_end(Source& source, Offset end) const {
+void RecordRead::set_end(Source& source, const ListOffsetsResponse& listed) const {
+    const Offset end = listed.offset;
+    source.is_in_doubt = source.position.next() == end && source.position.last().last_epoch != listed.last_epoch;
     ReadProgress& progress = source.progress;
     source.end = progress.high_watermark = end;
     if (options_.position.isolation != Isolation::committed || !progress.stable_end) return;
@@ -212,7 +227,8 @@ void RecordRead::set_end(Source& source, Offset end) const {
 std::vector<RecordRead::Source*> RecordRead::share_limit() {
     std::vector<Source*> behind;
     for (Source& source : sources_) {
-        if (source.end.value_or(source.progress.next) != source.progress.next) behind.push_back(&source);
+        if (source.is_in_doubt || source.end.value_or(source.position.next()) != source.position.next())
+            behind.push_back(&source);
     }
     std::ranges::stable_sort(behind, {}, &Source::lag);
     std::uint64_t left = options_.limit;
@@ -220,6 +236,7 @@ std::vector<RecordRead::Source*> RecordRead::share_limit() {
         behind[i]->quota = std::min<std::uint64_t>(behind[i]->lag(), left / (behind.size() - i));
         left -= behind[i]->quota;
     }
+    spare_quota_ = left;
     std::erase_if(behind, [](const Source* source) { return source->quota == 0 && source->lag() != 0; });
     return behind;
 }
@@ -232,7 +249,7 @@ void RecordRead::read_backlog() {
         self->fetch(*behind[index], done);
     };
     call_.for_each(behind.size(), step, [this, self] {
-        if (output_bytes_ != 0 || !failure_.ok() || !skipped_.empty() || options_.wait_ms == 0) return respond();
+        if (has_news() || options_.wait_ms == 0) return respond();
         call_.wait(options_.wait_ms, [self] { self->respond(); });
         for (Source& source : sources_) await_records(source);
     });
@@ -240,21 +257,25 @@ void RecordRead::read_backlog() {
 
 FetchRequest RecordRead::fetch_request(const Source& source, std::uint32_t wait_ms) const {
     const auto max_bytes = static_cast<std::uint32_t>(std::max(fetch_bytes_, kMinFetchBytes));
-    FetchRequest request = fetch_of(call_.name(), source.progress.partition, source.progress.next, max_bytes, wait_ms,
-                                    options_.position.isolation);
+    FetchRequest request =
+        fetch_of(call_.name(), source.progress.partition, {}, max_bytes, wait_ms, options_.position.isolation);
     request.filter = options_.filter;
+    source.position.name_in(request);
     return request;
 }
 
 void RecordRead::fetch(Source& source, const ApiCall::Task& done) {
     call_.send(fetch_request(source, 0), [this, self = shared_from_this(), &source, done](const Reply& reply) {
-        const ErrorResponse* error = reply.error();
-        if (error != nullptr && skip_missing(source, *error)) return fetch(source, done);
-        const Offset before = source.progress.next;
-        error == nullptr ? take_records(source, reply) : note_failure(source, error->status);
+        const bool has_looked_back = source.position.is_looking_back();
+        const FetchEvent event = follow(source.position, reply);
+        if (event.has_failed()) note_failure(source, event.status);
+        if (take_event(source, event)) return fetch(source, done);
+        const bool has_only_old_batch =
+            has_looked_back && !event.batches.empty() && source.position.next() == event.from;
+        if (has_only_old_batch && source.quota != 0) return fetch(source, done);
         // A filter may leave few records of each fetch.
         const bool has_room = !options_.filter.empty() && source.quota != 0 && output_bytes_ < options_.max_bytes;
-        const bool has_passed_hole = (source.output.empty() || has_room) && source.progress.next > before;
+        const bool has_passed_hole = (source.output.empty() || has_room) && source.position.next() > event.from;
         if (has_passed_hole && source.lag() != 0 && ++source.empty_fetches < kMaxEmptyFetches)
             return fetch(source, done);
         done();
@@ -266,52 +287,52 @@ void RecordRead::await_records(Source& source) {
     const std::uint64_t again_ms = call_.now_ms() + kMinRefetchMs;
     const auto on_reply = [this, self = shared_from_this(), &source, again_ms](const Reply& reply) {
         source.quota = options_.limit;
-        if (const ErrorResponse* error = reply.error(); error == nullptr) {
-            take_records(source, reply);
-        } else if (!is_retriable(error->status.code) && !skip_missing(source, *error)) {
-            note_failure(source, error->status);
-        }
-        if (output_bytes_ != 0 || !failure_.ok() || !skipped_.empty()) return respond();
+        const FetchEvent event = follow(source.position, reply);
+        if (event.has_failed() && !is_retriable(event.status.code)) note_failure(source, event.status);
+        take_event(source, event);
+        if (has_news()) return respond();
         call_.run_at(again_ms, [self, &source] { self->await_records(source); });
     };
     call_.send(fetch_request(source, kWaitSliceMs), on_reply);
 }
 
-// Goes past records that have expired or are lost. The response reports them.
-bool RecordRead::skip_missing(Source& source, const ErrorResponse& error) {
-    ReadProgress& progress = source.progress;
-    const auto end = end_of_gap(error.status.code, error.next_offset, progress.next);
-    if (!end) return false;
-    skipped_.push_back({progress.partition, progress.next, *end, error.status.message});
-    progress.next = *end;
+// True if the position has only moved, so that the next fetch may bring records. The response reports each move.
+bool RecordRead::take_event(Source& source, const FetchEvent& event) {
+    using Step = FetchEvent::Step;
+    const SkippedOffsets move{source.progress.partition, event.from, event.to, event.status.message};
+    if (event.step == Step::records) take_records(source, event);
+    if (event.step == Step::gap) skipped_.push_back(move);
+    if (event.step != Step::rewound) return event.step == Step::gap || event.step == Step::again;
+    // A bare offset beyond the end is the caller's mistake.
+    if (event.status.code == ErrorCode::offset_out_of_range && !options_.group &&
+        (!options_.cursor || options_.cursor->topic.empty())) {
+        note_failure(source, event.status);
+        return false;
+    }
+    rewound_.push_back(move);
+    source.quota += std::exchange(spare_quota_, 0);
     return true;
 }
 
-void RecordRead::take_records(Source& source, const Reply& reply) {
-    const auto& fetched = std::get<FetchResponse>(reply.body);
-    if (fetched.topic_id != id_ && fetched.topic_id != TopicId{}) {
-        return call_.fail({ErrorCode::unknown_topic, "the topic was deleted and created again during the read"});
-    }
-    source.progress.high_watermark = fetched.high_watermark;
-    source.progress.stable_end = fetched.stable_end;
-    bool wants_more = true;
-    BatchCursor batches(reply.frames);
-    while (wants_more && (output_bytes_ <= http_limits::kSmallBytes || call_.environment().has_memory()) &&
-           batches.next()) {
-        const auto origins = read_origins(batches.header(), batches.bytes());
-        const Status status = for_each_record(batches.bytes(), [&](Offset offset, const RecordView& record) {
-            wants_more = take_record(source, offset, record, origins);
-            return wants_more;
+void RecordRead::take_records(Source& source, const FetchEvent& event) {
+    source.progress.high_watermark = event.log->high_watermark;
+    source.progress.stable_end = event.log->stable_end;
+    for (const FetchedBatch& batch : event.batches) {
+        if (output_bytes_ > http_limits::kSmallBytes && !call_.environment().has_memory()) return;
+        bool wants_more = true;
+        const auto origins = read_origins(batch.header, batch.bytes.view());
+        const Status status = for_each_record(batch.bytes.view(), [&](Offset offset, const RecordView& record) {
+            return wants_more = take_record(source, offset, batch.header.epoch, record, origins);
         });
         if (!status.ok()) return note_failure(source, status);
-        if (wants_more) source.progress.next = std::max(source.progress.next, batches.header().end_offset());
+        if (!wants_more) return;
+        source.position.advance({batch.header.end_offset(), batch.header.epoch});
     }
-    if (!batches.status().ok()) note_failure(source, batches.status());
 }
 
-bool RecordRead::take_record(Source& source, Offset offset, const RecordView& record,
+bool RecordRead::take_record(Source& source, Offset offset, Epoch epoch, const RecordView& record,
                              const std::optional<RecordOrigins>& origins) {
-    if (offset < source.progress.next) return true;
+    if (offset < source.position.next()) return true;
     if (source.quota == 0 || output_bytes_ >= options_.max_bytes) return false;
     const std::size_t bytes_before = source.output.size();
     if (options_.as_lines) {
@@ -322,7 +343,7 @@ bool RecordRead::take_record(Source& source, Offset offset, const RecordView& re
     }
     output_bytes_ += source.output.size() - bytes_before;
     call_.hold(source.output.size() - bytes_before);
-    source.progress.next = offset + 1;
+    source.position.advance({offset + 1, epoch});
     --source.quota;
     return true;
 }
@@ -339,11 +360,12 @@ void RecordRead::note_failure(const Source& source, const Status& status) {
 // record that is missing.
 void RecordRead::respond() {
     if (!failure_.ok() && (output_bytes_ == 0 || !is_retriable(failure_.code))) return call_.fail(failure_);
-    ReadCursor cursor{{}, options_.covers_topic()};
+    ReadCursor cursor{{}, options_.covers_topic(), topic_mark(id_)};
     std::vector<ReadProgress> progress;
     std::string records;
     for (Source& source : sources_) {
-        cursor.offsets.push_back({source.progress.partition, source.progress.next});
+        source.progress.next = source.position.next();
+        cursor.offsets.push_back({source.progress.partition, source.progress.next, source.position.last().last_epoch});
         progress.push_back(source.progress);
         records += std::exchange(source.output, {});
     }
@@ -354,7 +376,7 @@ void RecordRead::respond() {
     } else {
         if (!records.empty()) records.pop_back();
         response.content_type = "application/json";
-        response.body = records_json({call_.name(), id_, next, progress, skipped_}, records);
+        response.body = records_json({call_.name(), id_, next, progress, skipped_, {}, rewound_}, records);
     }
     call_.respond(std::move(response));
 }

@@ -6,6 +6,8 @@
 #include "node/gateway/http_api/http_limits.h"
 #include "node/gateway/http_api/positions.h"
 #include "node/gateway/http_api/routes.h"
+#include "node/gateway/session/fetching.h"
+#include "node/gateway/session/partition_fetcher.h"
 
 namespace sedge::gateway {
 namespace {
@@ -116,39 +118,53 @@ void delete_group(ApiCall& call) {
 
 // --- Offsets ---
 
-// A commit ignores an offset below the committed one, so the response shows what the group has now.
-void respond_with_committed(ApiCall& call, std::string_view topic, const OffsetList& sent) {
-    const auto on_group = [&call, topic, sent](const DescribeGroupResponse& group) {
-        OffsetList offsets = sent;
-        for (const CommittedOffset& each : group.offsets) {
-            const auto place = std::ranges::lower_bound(offsets, each.partition, {}, &PartitionOffset::partition);
-            if (each.topic == topic && place != offsets.end() && place->partition == each.partition)
-                place->offset = each.offset;
-        }
-        respond_with_offsets(call, topic, offsets, false);
-    };
-    call.ask<DescribeGroupResponse>(DescribeGroupRequest{call.name()}, on_group);
-}
-
 void store_offsets(ApiCall& call, std::string_view topic, const OffsetList& offsets, bool may_rewind,
-                   std::string_view metadata = {}) {
+                   std::string_view metadata, ApiCall::Task then) {
     CommitOffsetsRequest request;
     request.group = call.name();
     request.rewind = may_rewind;
     for (const PartitionOffset& each : offsets)
-        request.offsets.push_back({topic, each.partition, each.offset, {}, metadata});
-    call.ask<CommitOffsetsResponse>(request, [&call, topic, offsets, may_rewind](const CommitOffsetsResponse&) {
-        if (!may_rewind) return respond_with_committed(call, topic, offsets);
-        respond_with_offsets(call, topic, offsets, false);
-    });
+        request.offsets.push_back({topic, each.partition, each.offset, each.last_epoch, metadata});
+    call.ask<CommitOffsetsResponse>(request, [then = std::move(then)](const CommitOffsetsResponse&) { then(); });
+}
+
+// A commit ignores an offset below the committed one. That is right unless the log has lost what the group had read.
+void review_commit(ApiCall& call, std::string_view topic, const OffsetList& sent, std::string_view metadata,
+                   const DescribeGroupResponse& group) {
+    const auto stored = std::make_shared<OffsetList>(sent);
+    for (const CommittedOffset& each : group.offsets) {
+        const auto place = std::ranges::lower_bound(*stored, each.partition, {}, &PartitionOffset::partition);
+        if (each.topic == topic && place != stored->end() && place->partition == each.partition)
+            *place = {each.partition, each.offset, each.last_epoch};
+    }
+    const auto review = [&call, topic, sent, metadata, stored](std::size_t index, const ApiCall::Task& done) {
+        PartitionOffset& committed = (*stored)[index];
+        if (committed.offset <= sent[index].offset) return done();
+        LogPosition position({committed.offset, committed.last_epoch});
+        FetchRequest probe = probe_of(topic, committed.partition, {});
+        position.name_in(probe);
+        call.send(probe, [&call, topic, metadata, &committed, wanted = sent[index], position,
+                          done](const Reply& reply) mutable {
+            if (follow(position, reply).step != FetchEvent::Step::rewound) return done();
+            store_offsets(call, topic, {committed = wanted}, true, metadata, done);
+        });
+    };
+    call.for_each(sent.size(), review, [&call, topic, stored] { respond_with_offsets(call, topic, *stored, false); });
 }
 
 void commit_offsets(ApiCall& call) {
     const std::string_view topic = call.arguments().required_text("topic");
     const OffsetList offsets = parse_cursor(call, "next", call.arguments().required_text("next")).offsets;
     const std::string_view metadata = call.arguments().text("metadata").value_or("");
-    check_not_beyond_end(call, topic, offsets,
-                         [&call, topic, offsets, metadata] { store_offsets(call, topic, offsets, false, metadata); });
+    const auto review = [&call, topic, offsets, metadata] {
+        call.ask<DescribeGroupResponse>(DescribeGroupRequest{call.name()},
+                                        [&call, topic, offsets, metadata](const DescribeGroupResponse& group) {
+                                            review_commit(call, topic, offsets, metadata, group);
+                                        });
+    };
+    check_not_beyond_end(call, topic, offsets, [&call, topic, offsets, metadata, review] {
+        store_offsets(call, topic, offsets, false, metadata, review);
+    });
 }
 
 void seek_group(ApiCall& call) {
@@ -159,7 +175,8 @@ void seek_group(ApiCall& call) {
     const auto on_offsets = [&call, topic, is_dry_run](const OffsetList& offsets) {
         check_not_beyond_end(call, topic, offsets, [&call, topic, offsets, is_dry_run] {
             if (is_dry_run) return respond_with_offsets(call, topic, offsets, true);
-            store_offsets(call, topic, offsets, true);
+            store_offsets(call, topic, offsets, true, {},
+                          [&call, topic, offsets] { respond_with_offsets(call, topic, offsets, false); });
         });
     };
     choose_partitions(call, topic, Operation::read, arguments.partition(),

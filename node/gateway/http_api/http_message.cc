@@ -79,6 +79,7 @@ int http_status_of(ErrorCode code) {
         case ErrorCode::condition_failed: return 412;
         case ErrorCode::search_incomplete: return 422;
         case ErrorCode::record_too_large: return 413;
+        case ErrorCode::log_changed:
         case ErrorCode::offset_out_of_range: return 416;
         case ErrorCode::unknown_api:
         case ErrorCode::unsupported_version: return 501;
@@ -118,17 +119,6 @@ std::string percent_encoded(std::string_view bytes) {
         }
     }
     return text;
-}
-
-std::vector<std::string_view> split_at(char separator, std::string_view text) {
-    std::vector<std::string_view> parts;
-    if (text.empty()) return parts;
-    for (std::size_t end = text.find(separator); end != std::string_view::npos; end = text.find(separator)) {
-        parts.push_back(text.substr(0, end));
-        text.remove_prefix(end + 1);
-    }
-    parts.push_back(text);
-    return parts;
 }
 
 }  // namespace sedge::gateway

@@ -44,7 +44,4 @@ std::optional<std::string> percent_decoded(std::string_view text, bool is_query)
 // Any bytes as they may stand in a query.
 std::string percent_encoded(std::string_view bytes);
 
-// Empty text has no parts. Other empty parts are kept.
-std::vector<std::string_view> split_at(char separator, std::string_view text);
-
 }  // namespace sedge::gateway

@@ -115,6 +115,7 @@ std::string records_json(const ReadSummary& summary, std::string_view records) {
               {"next", summary.cursor},
               {"partitions", array_of(summary.partitions, progress_view)}};
     if (!summary.skipped.empty()) json["skipped"] = array_of(summary.skipped, skipped_view);
+    if (!summary.rewound.empty()) json["rewound"] = array_of(summary.rewound, skipped_view);
     if (summary.keys) {
         const auto& after = summary.keys->after;
         json.update(

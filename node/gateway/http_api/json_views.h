@@ -32,6 +32,7 @@ std::string json_of(const DiagnosticsResponse& diagnostics);
 struct PartitionOffset {
     PartitionIndex partition;
     Offset offset;
+    Epoch last_epoch{};  // as in ReadPosition
 };
 
 std::string topic_json(const TopicInfo& topic, std::optional<bool> is_created = std::nullopt);
@@ -70,6 +71,7 @@ struct ReadSummary {
     std::span<const ReadProgress> partitions;
     std::span<const SkippedOffsets> skipped;
     std::optional<KeyPage> keys{};  // of a listing of keys
+    std::span<const SkippedOffsets> rewound{};
 };
 
 // `records` are results of record_json(), separated by commas.

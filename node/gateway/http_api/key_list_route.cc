@@ -42,6 +42,7 @@ class KeyListing : public std::enable_shared_from_this<KeyListing> {
     struct Source {
         ReadProgress progress;
         Offset end{};
+        Epoch last_epoch{};
         std::uint32_t ends_followed = 0, waits = 0;
     };
 
@@ -126,6 +127,7 @@ void KeyListing::read(std::size_t index) {
             if (error->status.code == ErrorCode::damaged)
                 skipped_.push_back({progress.partition, progress.next, *end, error->status.message});
             progress.next = *end;
+            sources_[index].last_epoch = {};
             return read(index);
         }
         Source& source = sources_[index];
@@ -159,6 +161,7 @@ Status KeyListing::take_batches(Source& source, const Reply& reply) {
         });
         if (!status.ok()) return status;
         progress.next = std::max(progress.next, batches.header().end_offset());
+        source.last_epoch = batches.header().epoch;
     }
     if (table_->bytes() > held_bytes_) call_.hold(table_->bytes() - std::exchange(held_bytes_, table_->bytes()));
     if (held_bytes_ > http_limits::kSmallBytes && !call_.environment().has_memory())
@@ -183,10 +186,10 @@ void KeyListing::finish() {
 }
 
 void KeyListing::respond() {
-    ReadCursor cursor{{}, true};
+    ReadCursor cursor{{}, true, topic_mark(topic_.id)};
     std::vector<ReadProgress> progress;
     for (const Source& source : sources_) {
-        cursor.offsets.push_back({source.progress.partition, source.progress.next});
+        cursor.offsets.push_back({source.progress.partition, source.progress.next, source.last_epoch});
         progress.push_back(source.progress);
     }
     std::string records;

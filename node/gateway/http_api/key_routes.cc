@@ -1,4 +1,4 @@
-// GET, PUT and DELETE /topics/{topic}/keys/{key}. The entity tag of a value is the offset of its record.
+// GET, PUT and DELETE /topics/{topic}/keys/{key}. The entity tag of a value is its version.
 #include <memory>
 
 #include "node/gateway/http_api/api_call.h"
@@ -20,22 +20,21 @@ constexpr std::size_t kMaxPlainValueBytes = 64U << 10U;
 
 ByteView key_of(ApiCall& call) { return as_bytes(call.request().path_values.back()); }
 
-std::string entity_tag_of(Offset offset) { return formatted("\"{}\"", offset.value); }
+std::string entity_tag_of(const KeyVersion& version) { return formatted("\"{}\"", to_string(version)); }
 
 // A proxy that compresses makes the tag weak. A person at a shell leaves out the quotes.
-std::optional<Offset> offset_of_tag(std::string_view tag) {
+std::optional<KeyVersion> version_of_tag(std::string_view tag) {
     tag = trimmed(tag);
     if (tag.starts_with("W/")) tag.remove_prefix(2);
     if (tag.size() >= 2 && tag.starts_with('"') && tag.ends_with('"')) tag = tag.substr(1, tag.size() - 2);
-    const auto number = parse_whole_number(tag);
-    return number ? std::optional(Offset{*number}) : std::nullopt;
+    return parse_key_version(tag);
 }
 
-std::optional<Offset> offset_of_value(const GetKeyResponse& found) {
-    return found.record && found.record->value ? std::optional(found.record->offset) : std::nullopt;
+std::optional<KeyVersion> version_of_value(const GetKeyResponse& found) {
+    return found.record && found.record->value ? std::optional(found.record->version()) : std::nullopt;
 }
 
-void fail_with_tag(ApiCall& call, const Status& status, std::optional<Offset> present) {
+void fail_with_tag(ApiCall& call, const Status& status, const std::optional<KeyVersion>& present) {
     HttpResponse response = error_response(status);
     if (present && status.code == ErrorCode::condition_failed)
         response.fields.emplace_back("ETag", entity_tag_of(*present));
@@ -51,8 +50,9 @@ void get_key(ApiCall& call) {
         }
         const KeyRecord& record = *found.record;
         const Buffer& value = *record.value;
-        HttpResponse response{200, "application/json", {}, {{"ETag", entity_tag_of(record.offset)}}};
-        if (offset_of_tag(call.request().if_none_match.value_or("")) == record.offset) {
+        HttpResponse response{200, "application/json", {}, {{"ETag", entity_tag_of(record.version())}}};
+        if (const auto cached = version_of_tag(call.request().if_none_match.value_or(""));
+            cached && cached->fits(record.version())) {
             response.status = kNotModified;
         } else if (as_json) {
             response.body =
@@ -76,6 +76,7 @@ class KeyChange : public std::enable_shared_from_this<KeyChange> {
     Status read_condition();
     void on_found(const Reply& reply);
     void write(const KeyWrite& plan);
+    void fail(const ErrorResponse& error);
     void clear_former(std::vector<PartitionIndex> partitions, const ProduceResponse& place);
     void send(const KeyWrite& plan, RequestChannel::Handler handler);
 
@@ -93,9 +94,10 @@ Status KeyChange::read_condition() {
     condition_.if_absent = request.if_none_match.has_value();
     must_exist_ = request.if_match && trimmed(*request.if_match) == "*";
     if (!request.if_match || must_exist_) return {};
-    condition_.if_offset = offset_of_tag(*request.if_match);
-    if (condition_.if_offset) return {};
-    return {ErrorCode::bad_request, "If-Match must be * or one ETag of this key, such as \"12\""};
+    const auto version = version_of_tag(*request.if_match);
+    if (!version) return {ErrorCode::bad_request, "If-Match must be * or one ETag of this key, such as \"12.345\""};
+    condition_ = KeyCondition::if_version(*version);
+    return {};
 }
 
 void KeyChange::start() {
@@ -116,9 +118,9 @@ void KeyChange::on_found(const Reply& reply) {
             });
     }
     const auto& found = std::get<GetKeyResponse>(reply.body);
-    const std::optional<Offset> present = offset_of_value(found);
-    if (must_exist_ && !present) return call_.fail(failed_condition(present));
-    if (must_exist_) condition_.if_offset = present;
+    const std::optional<KeyVersion> present = version_of_value(found);
+    if (must_exist_ && !present) return call_.fail(failed_condition(std::nullopt));
+    if (must_exist_) condition_ = KeyCondition::if_version(*present);
     const Result<KeyWrite> plan = plan_key_write(key_of(call_), condition_, found);
     plan.ok() ? write(*plan) : fail_with_tag(call_, plan.status(), present);
 }
@@ -146,16 +148,26 @@ void KeyChange::write(const KeyWrite& plan) {
     timestamp_ms_ = std::max(timestamp_ms_, plan.least_timestamp_ms);
     auto former = value_ ? std::vector<PartitionIndex>() : plan.former;
     send(plan, [this, self = shared_from_this(), former](const Reply& reply) {
-        if (const ErrorResponse* error = reply.error()) return fail_with_tag(call_, error->status, error->next_offset);
+        if (const ErrorResponse* error = reply.error()) return fail(*error);
         clear_former(former, std::get<ProduceResponse>(reply.body));
     });
+}
+
+// The leader's refusal has the offset of the present value, but not its version.
+void KeyChange::fail(const ErrorResponse& error) {
+    if (error.status.code != ErrorCode::condition_failed || !error.next_offset) return call_.fail(error.status);
+    call_.send(GetKeyRequest{call_.name(), key_of(call_)},
+               [this, self = shared_from_this(), status = error.status](const Reply& reply) {
+                   const auto* found = std::get_if<GetKeyResponse>(&reply.body);
+                   fail_with_tag(call_, status, found != nullptr ? version_of_value(*found) : std::nullopt);
+               });
 }
 
 void KeyChange::clear_former(std::vector<PartitionIndex> partitions, const ProduceResponse& place) {
     if (partitions.empty()) {
         const std::optional<ProduceResponse> stored = place;
         HttpResponse response = produced_response(call_.name(), {&stored, 1}, {}, {});
-        if (value_) response.fields.emplace_back("ETag", entity_tag_of(place.offset));
+        if (value_) response.fields.emplace_back("ETag", entity_tag_of({place.offset, place.epoch}));
         return call_.respond(std::move(response));
     }
     const PartitionIndex partition = partitions.back();

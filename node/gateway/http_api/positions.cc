@@ -5,6 +5,7 @@
 
 #include "schema/text/parse_time.h"
 #include "schema/util/format.h"
+#include "schema/util/join.h"
 #include "schema/util/quantity.h"
 
 namespace sedge::gateway {
@@ -13,15 +14,15 @@ namespace {
 constexpr std::string_view kRestOfTopic = "rest";
 
 void find_offset(ApiCall& call, std::string_view topic, PartitionIndex partition, TopicPosition position,
-                 const std::function<void(Offset)>& then) {
+                 const std::function<void(ReadPosition)>& then) {
     using At = ListOffsetsRequest::At;
     using Kind = TopicPosition::Kind;
     const At at = position.kind == Kind::earliest ? At::start : position.kind == Kind::time ? At::time : At::end;
     const auto on_offset = [&call, topic, partition, position, then](const ListOffsetsResponse& found) {
-        if (position.kind != Kind::before_end) return then(found.offset);
+        if (position.kind != Kind::before_end) return then({found.offset, found.last_epoch});
         const Offset wanted{found.offset.value - std::min(found.offset.value, position.value)};
         find_offset(call, topic, partition, {Kind::earliest},
-                    [wanted, then](Offset start) { then(std::max(start, wanted)); });
+                    [wanted, then](ReadPosition start) { then({std::max(start.next, wanted)}); });
     };
     call.ask<ListOffsetsResponse>(ListOffsetsRequest{topic, partition, at, position.value, false, position.isolation},
                                   on_offset);
@@ -42,13 +43,14 @@ bool looks_like_cursor(std::string_view text) {
     return !text.starts_with('@') && text.find(':') != std::string_view::npos;
 }
 
+std::string topic_mark(const TopicId& id) { return "t" + to_string(id).substr(0, 8); }
+
 std::string cursor_text(const ReadCursor& cursor) {
     std::string out;
-    for (const PartitionOffset& each : cursor.offsets) {
-        out.append(out.empty() ? "" : ",").append(std::to_string(each.partition.value));
-        out.append(":").append(std::to_string(each.offset.value));
-    }
-    return cursor.has_rest ? out.append(",").append(kRestOfTopic) : out;
+    for (const PartitionOffset& each : cursor.offsets)
+        out += formatted("{}:{},", each.partition.value, to_string(KeyVersion{each.offset, each.last_epoch}));
+    if (cursor.has_rest) out.append(kRestOfTopic).append(",");
+    return out + cursor.topic;
 }
 
 TopicPosition parse_position(ApiCall& call, std::string_view name, std::string_view text) {
@@ -87,12 +89,17 @@ RecordFilter parse_record_filter(ApiCall& call) {
 
 ReadCursor parse_cursor(ApiCall& call, std::string_view name, std::string_view text) {
     std::vector<std::string_view> parts = split_at(',', text);
-    ReadCursor cursor{{}, parts.size() > 1 && parts.back() == kRestOfTopic};
+    ReadCursor cursor;
+    if (parts.size() > 1 && parts.back().starts_with('t')) {
+        cursor.topic = parts.back();
+        parts.pop_back();
+    }
+    cursor.has_rest = parts.size() > 1 && parts.back() == kRestOfTopic;
     if (cursor.has_rest) parts.pop_back();
     for (const std::string_view part : parts) {
         const std::size_t colon = part.find(':');
         const auto partition = parse_whole_number(part.substr(0, colon));
-        const auto offset = colon == std::string_view::npos ? std::nullopt : parse_whole_number(part.substr(colon + 1));
+        const auto offset = colon == std::string_view::npos ? std::nullopt : parse_key_version(part.substr(colon + 1));
         const bool is_in_order =
             partition && (cursor.offsets.empty() || *partition > cursor.offsets.back().partition.value);
         if (!offset || !is_in_order || *partition >= limits::kMaxPartitionsPerTopic) {
@@ -100,7 +107,7 @@ ReadCursor parse_cursor(ApiCall& call, std::string_view name, std::string_view t
                                     "must list PARTITION:OFFSET in the order of the partitions, as in 0:120,1:98");
             return {};
         }
-        cursor.offsets.push_back({{static_cast<std::uint32_t>(*partition)}, {*offset}});
+        cursor.offsets.push_back({{static_cast<std::uint32_t>(*partition)}, offset->offset, offset->epoch});
     }
     return cursor;
 }
@@ -138,8 +145,8 @@ void find_offsets(ApiCall& call, std::string_view topic, const PartitionList& pa
     const auto offsets = std::make_shared<OffsetList>();
     for (const PartitionIndex partition : partitions) offsets->push_back({partition, {position.value}});
     const auto find = [&call, topic, position, offsets](std::size_t index, const ApiCall::Task& done) {
-        find_offset(call, topic, (*offsets)[index].partition, position, [offsets, index, done](Offset offset) {
-            (*offsets)[index].offset = offset;
+        find_offset(call, topic, (*offsets)[index].partition, position, [offsets, index, done](ReadPosition found) {
+            (*offsets)[index] = {(*offsets)[index].partition, found.next, found.last_epoch};
             done();
         });
     };

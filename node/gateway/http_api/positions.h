@@ -21,12 +21,15 @@ struct TopicPosition {
     Isolation isolation = Isolation::committed;  // decides where a partition ends
 };
 
-// Where a reader continues: "0:120,1:98". After a read of all partitions it ends with ",rest", which stands for the
-// partitions that are added later.
+// Where a reader continues: "0:120.7,1:98.7,rest,t1f2e3d4c". Behind an offset stands the epoch of the record before it.
+// "rest" stands for the partitions that are added later, and the last part for the topic's id. All three are optional.
 struct ReadCursor {
     std::vector<PartitionOffset> offsets;  // sorted by partition, without repetition
     bool has_rest = false;
+    std::string topic{};  // see topic_mark()
 };
+
+std::string topic_mark(const TopicId& id);
 
 bool looks_like_cursor(std::string_view text);
 std::string cursor_text(const ReadCursor& cursor);

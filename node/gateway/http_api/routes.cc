@@ -1,6 +1,7 @@
 #include "node/gateway/http_api/routes.h"
 
 #include "node/gateway/http_api/json_views.h"
+#include "schema/util/join.h"
 
 namespace sedge::gateway {
 namespace {

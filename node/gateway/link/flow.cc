@@ -236,6 +236,7 @@ void Flow::add_to(LinkStatus& status, std::uint64_t now_ms, std::uint64_t wall_m
     status.copied_records += writer_.copied_records();
     status.copied_bytes += line_bytes();
     if (!status.stall) status.stall = survey_.stall(now_ms);
+    if (!status.stall) status.stall = positions_.stall(now_ms);
     for (const auto& [name, topic] : topics_) {
         status.topics.push_back(topic.status(now_ms, wall_ms));
         if (const auto stall = left_out_.find(name); stall != left_out_.end())

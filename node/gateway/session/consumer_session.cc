@@ -4,6 +4,7 @@
 #include <cassert>
 #include <utility>
 
+#include "node/gateway/session/fetching.h"
 #include "schema/batch/batch_assembly.h"
 #include "schema/util/format.h"
 
@@ -44,15 +45,16 @@ void ConsumerSession::assign(PartitionIndex index, std::optional<ReadPosition> p
     if (index.value >= layout_.partitions) return lookup_.refresh();
     const auto [entry, is_new] = partitions_.try_emplace(index);
     if (!is_new) return;
-    PartitionFetcher::Owner& owner = *this;
-    entry->second.fetcher.emplace(channel_, owner, options_.topic, PartitionId{layout_.id, index}, position,
-                                  index.value < older_partitions_ ? options_.start : StartAt::beginning);
-    if (position) on_position(index, *position);
+    Reading& reading = entry->second.reading.emplace(channel_);
+    if (position) {
+        reading.fetcher.start_at(LogPosition(*position, layout_.id));
+        on_position(index, *position);
+    }
     next_fetch_ms_ = 0;
 }
 
 void ConsumerSession::pause(PartitionIndex index) {
-    if (const auto found = partitions_.find(index); found != partitions_.end()) found->second.fetcher.reset();
+    if (const auto found = partitions_.find(index); found != partitions_.end()) found->second.reading.reset();
     ++last_generation_;
     next_fetch_ms_ = 0;
 }
@@ -75,6 +77,7 @@ std::vector<PartitionIndex> ConsumerSession::assignment() const {
 // --- Fetching ---
 
 std::uint64_t ConsumerSession::poll(std::uint64_t now_ms) {
+    first_poll_ms_ = std::min(first_poll_ms_, now_ms);
     if (now_ms >= next_fetch_ms_) next_fetch_ms_ = lookup_.is_refreshing() ? kNeverMs : send_due_fetches(now_ms);
     const std::uint64_t watch_ms = lookup_.watch_growth(now_ms);
     return std::min({next_fetch_ms_, watch_ms, lookup_.poll(now_ms)});
@@ -84,29 +87,31 @@ std::uint64_t ConsumerSession::send_due_fetches(std::uint64_t now_ms) {
     std::size_t long_polls = 0;
     std::size_t catch_ups = 0;
     for (const auto& [index, partition] : partitions_) {
-        if (!partition.fetcher || !partition.fetcher->is_pending()) continue;
+        if (!partition.reading || !partition.reading->is_pending()) continue;
         // A partition whose leader is silent must not keep the others from catching up.
-        if (!partition.fetcher->retry().stall()) ++(partition.fetcher->is_caught_up() ? long_polls : catch_ups);
+        if (!partition.reading->fetcher.retry().stall()) ++(partition.reading->is_caught_up ? long_polls : catch_ups);
     }
     const std::uint32_t wait_ms = partitions_.size() > kMaxLongPolls ? kTakingTurnsPollMs : kLongPollMs;
     std::uint64_t next_ms = kNeverMs;
     auto entry = partitions_.upper_bound(last_fetched_);
     for (std::size_t visited = 0; visited < partitions_.size(); ++visited, ++entry) {
         if (entry == partitions_.end()) entry = partitions_.begin();
-        auto& fetcher = entry->second.fetcher;
-        if (!fetcher || fetcher->is_pending()) continue;
-        if (now_ms < fetcher->retry().due_ms()) {
-            next_ms = std::min(next_ms, fetcher->retry().due_ms());
+        auto& reading = entry->second.reading;
+        if (!reading || reading->is_pending()) continue;
+        if (const std::uint64_t due_ms = reading->fetcher.retry().due_ms(); now_ms < due_ms) {
+            next_ms = std::min(next_ms, due_ms);
             continue;
         }
         const bool has_capacity = buffered_bytes_ + catch_ups * kCatchUpFetchBytes < options_.max_buffered_bytes;
-        if (fetcher->is_caught_up() && has_capacity && long_polls < kMaxLongPolls) {
-            ++long_polls;
-            fetcher->fetch(kLongPollBytes, wait_ms, options_.filter);
-        } else if (!fetcher->is_caught_up() && (has_capacity || !fetcher->has_position()) &&
-                   catch_ups < kMaxCatchUpFetches) {
+        if (!entry->second.handed_out && catch_ups < kMaxCatchUpFetches) {
             ++catch_ups;
-            fetcher->fetch(kCatchUpFetchBytes, 0, options_.filter);
+            find_start(now_ms, entry->first, *reading);
+        } else if (reading->is_caught_up && has_capacity && long_polls < kMaxLongPolls) {
+            ++long_polls;
+            fetch(entry->first, *reading, kLongPollBytes, wait_ms);
+        } else if (!reading->is_caught_up && has_capacity && catch_ups < kMaxCatchUpFetches) {
+            ++catch_ups;
+            fetch(entry->first, *reading, kCatchUpFetchBytes, 0);
         } else {
             continue;
         }
@@ -115,22 +120,68 @@ std::uint64_t ConsumerSession::send_due_fetches(std::uint64_t now_ms) {
     return next_ms;
 }
 
+void ConsumerSession::find_start(std::uint64_t now_ms, PartitionIndex index, Reading& reading) {
+    const bool is_at_end = options_.start == StartAt::end && index.value < older_partitions_;
+    const ListOffsetsRequest request{.topic = options_.topic,
+                                     .partition = index,
+                                     .at = is_at_end ? ListOffsetsRequest::At::end : ListOffsetsRequest::At::start,
+                                     .isolation = Isolation::committed,
+                                     .waited_ms = now_ms - first_poll_ms_};
+    reading.start_call.start(request, [this, index, &reading](const Reply& reply) {
+        next_fetch_ms_ = 0;
+        if (const ErrorResponse* error = reply.error()) {
+            if (!is_retriable(error->status.code)) lookup_.refresh();
+            return reading.fetcher.retry().on_failure(reply.now_ms, error->status.message);
+        }
+        const auto& found = std::get<ListOffsetsResponse>(reply.body);
+        reading.fetcher.retry().on_success();
+        reading.fetcher.start_at(LogPosition({found.offset, found.last_epoch}, layout_.id));
+        on_position(index, {found.offset, found.last_epoch});
+    });
+}
+
+void ConsumerSession::fetch(PartitionIndex index, Reading& reading, std::uint32_t max_bytes,
+                            std::uint32_t max_wait_ms) {
+    FetchRequest request = fetch_of(options_.topic, index, {}, max_bytes, max_wait_ms);
+    request.filter = options_.filter;
+    reading.fetcher.fetch(std::move(request),
+                          [this, index, &reading](FetchEvent& event) { on_fetched(index, reading, event); });
+}
+
+void ConsumerSession::on_fetched(PartitionIndex index, Reading& reading, FetchEvent& event) {
+    next_fetch_ms_ = 0;
+    const ErrorCode code = event.status.code;
+    // The topic may have been deleted or recreated.
+    if (code == ErrorCode::unknown_topic || code == ErrorCode::unknown_partition ||
+        code == ErrorCode::offset_out_of_range)
+        lookup_.refresh();
+    if (event.step == FetchEvent::Step::gap) {
+        on_discontinuity(formatted("skipped offsets {} to {} of {}/{}: {}", event.from.value, event.to.value - 1,
+                                   options_.topic, index.value,
+                                   code == ErrorCode::damaged ? "they are damaged or lost" : "they have expired"));
+    } else if (event.step == FetchEvent::Step::rewound) {
+        on_position(index, reading.fetcher.position().last());
+        on_discontinuity(formatted(
+            "the log of {}/{} no longer has the records that were read; continuing at offset {} instead of {}",
+            options_.topic, index.value, event.to.value, event.from.value));
+    } else if (event.log != nullptr) {
+        reading.log_start = event.log->start;
+        if (buffered_bytes_ >= options_.max_buffered_bytes) event.batches.clear();
+        for (FetchedBatch& batch : event.batches) {
+            reading.fetcher.advance({batch.header.end_offset(), batch.header.epoch});
+            buffered_bytes_ += batch.bytes.size();
+            buffered_.push_back({{index, event.from, partitions_.at(index).generation}, std::move(batch)});
+        }
+    }
+    reading.is_caught_up = event.is_at_end(reading.fetcher.position().next());
+}
+
 void ConsumerSession::on_position(PartitionIndex index, ReadPosition position) {
     Partition& partition = partitions_.at(index);
     if (partition.handed_out && position.next < partition.handed_out->next) ++counters_.rewinds;
     partition.generation = ++last_generation_;
     partition.handed_out = position;
     partition.unacknowledged.clear();
-}
-
-bool ConsumerSession::on_batches(PartitionIndex index, Offset from, std::vector<FetchedBatch> batches) {
-    if (buffered_bytes_ >= options_.max_buffered_bytes) return false;
-    const RecordTicket first{index, from, partitions_.at(index).generation};
-    for (FetchedBatch& batch : batches) {
-        buffered_bytes_ += batch.bytes.size();
-        buffered_.push_back({first, std::move(batch)});
-    }
-    return true;
 }
 
 void ConsumerSession::on_discontinuity(std::string cause) {
@@ -144,7 +195,7 @@ const ConsumedRecord* ConsumerSession::next() {
     for (; !buffered_.empty(); pop_front()) {
         const RecordTicket& first = buffered_.front().first;
         const auto found = partitions_.find(first.partition);
-        if (found == partitions_.end() || !found->second.fetcher || found->second.generation != first.generation) {
+        if (found == partitions_.end() || !found->second.reading || found->second.generation != first.generation) {
             continue;
         }
         if (read_from_front(found->second)) return &current_;
@@ -165,9 +216,11 @@ bool ConsumerSession::read_from_front(Partition& partition) {
         const auto body = batch_body(header, batch.bytes.view(), decompressed_);
         if (!body.ok()) return skip_rest(body.status().message);
         reader_.emplace(header, *body);
+        const auto extension = read_extension(header, batch.bytes.view());
+        current_.is_repeated = extension.ok() && extension->is_repeated;
     }
     const ReadPosition before = partition.handed_out.value_or(ReadPosition{});
-    while (reader_->next(current_.record)) {
+    while ((options_.wants_repeated || !current_.is_repeated) && reader_->next(current_.record)) {
         const Offset offset = reader_->offset();
         if (offset < first.offset) continue;
         current_.ticket = {first.partition, offset, first.generation};
@@ -195,7 +248,7 @@ std::optional<RecordOrigin> ConsumerSession::origin() const {
 bool ConsumerSession::has_reached_ends() {
     bool has_all = !partitions_.empty();
     for (auto& [index, partition] : partitions_) {
-        if (partition.fetcher && partition.fetcher->is_caught_up()) partition.has_reached_end = true;
+        if (partition.reading && partition.reading->is_caught_up) partition.has_reached_end = true;
         has_all = has_all && partition.has_reached_end;
     }
     return has_all;
@@ -204,7 +257,7 @@ bool ConsumerSession::has_reached_ends() {
 void ConsumerSession::give_back_from(const RecordTicket& ticket) {
     assert(awaits_acknowledgement(ticket));
     Partition& partition = partitions_.at(ticket.partition);
-    assert(!partition.fetcher);
+    assert(!partition.reading);
     const auto first = partition.unacknowledged.find(ticket.offset);
     partition.handed_out = ReadPosition{ticket.offset, first->second};
     partition.unacknowledged.erase(first, partition.unacknowledged.end());
@@ -246,7 +299,7 @@ std::optional<ConsumerSession::Progress> ConsumerSession::progress(PartitionInde
 
 Offset ConsumerSession::log_start(PartitionIndex index) const {
     const auto found = partitions_.find(index);
-    return found != partitions_.end() && found->second.fetcher ? found->second.fetcher->log_start() : Offset{};
+    return found != partitions_.end() && found->second.reading ? found->second.reading->log_start : Offset{};
 }
 
 std::optional<Stall> ConsumerSession::stall() const {
@@ -255,7 +308,7 @@ std::optional<Stall> ConsumerSession::stall() const {
     // A full buffer suspends the retries, so an old failure says nothing about the partition now.
     if (buffered_bytes_ >= options_.max_buffered_bytes) return oldest;
     for (const auto& [index, partition] : partitions_) {
-        if (partition.fetcher) keep_oldest(oldest, partition.fetcher->retry().stall());
+        if (partition.reading) keep_oldest(oldest, partition.reading->fetcher.retry().stall());
     }
     return oldest;
 }

@@ -21,6 +21,8 @@
 
 namespace sedge::gateway {
 
+enum class StartAt : std::uint8_t { beginning, end };
+
 // Identifies a record that was handed out.
 struct RecordTicket {
     PartitionIndex partition;
@@ -31,17 +33,19 @@ struct RecordTicket {
 struct ConsumedRecord {
     RecordTicket ticket;
     RecordView record;
+    bool is_repeated = false;
 };
 
-class ConsumerSession final : private PartitionFetcher::Owner {
+class ConsumerSession {
   public:
     struct Options {
         std::string topic;
         // Where a partition without a position starts. A topic or a partition that is created while the session runs
-        // is always read from its beginning.
+        // is always read from its beginning. The end is that of the session's first poll, also if no node led then.
         StartAt start = StartAt::end;
         std::size_t max_buffered_bytes = 4U << 20;
         RecordFilter filter{};
+        bool wants_repeated = false;  // the records that a former disk has had; see BatchExtension
     };
     struct Counters {
         std::uint64_t discontinuities = 0;  // times that records were skipped, or a log had changed
@@ -97,10 +101,20 @@ class ConsumerSession final : private PartitionFetcher::Owner {
     std::optional<Stall> stall() const;
 
   private:
+    struct Reading {
+        explicit Reading(RequestChannel& channel) : fetcher(channel), start_call(channel) {}
+
+        PartitionFetcher fetcher;
+        RequestChannel::Call start_call;
+        Offset log_start;
+        bool is_caught_up = false;  // by the last response; the next fetch is then a long poll
+
+        bool is_pending() const { return fetcher.is_pending() || start_call.is_pending(); }
+    };
     struct Partition {
-        std::optional<PartitionFetcher> fetcher;  // empty while paused
+        std::optional<Reading> reading;  // empty while paused
         std::uint64_t generation = 0;
-        std::optional<ReadPosition> handed_out;
+        std::optional<ReadPosition> handed_out;  // empty until the start is known
         std::map<Offset, Epoch> unacknowledged;  // with the epoch of the preceding record
         bool has_reached_end = false;
     };
@@ -109,11 +123,11 @@ class ConsumerSession final : private PartitionFetcher::Owner {
         FetchedBatch batch;
     };
 
-    void on_fetch_finished() override { next_fetch_ms_ = 0; }
-    void on_position(PartitionIndex index, ReadPosition position) override;
-    bool on_batches(PartitionIndex index, Offset from, std::vector<FetchedBatch> batches) override;
-    void on_discontinuity(std::string cause) override;
-    void on_topic_in_doubt() override { lookup_.refresh(); }
+    void find_start(std::uint64_t now_ms, PartitionIndex index, Reading& reading);
+    void fetch(PartitionIndex index, Reading& reading, std::uint32_t max_bytes, std::uint32_t max_wait_ms);
+    void on_fetched(PartitionIndex index, Reading& reading, FetchEvent& event);
+    void on_position(PartitionIndex index, ReadPosition position);
+    void on_discontinuity(std::string cause);
 
     bool is_current(const RecordTicket& ticket) const;
     void on_layout(const TopicLayout& layout);
@@ -131,7 +145,7 @@ class ConsumerSession final : private PartitionFetcher::Owner {
     std::uint64_t last_generation_ = 0;
     std::uint64_t passed_holes_ = 0;
     PartitionIndex last_fetched_;
-    std::uint64_t next_fetch_ms_ = kNeverMs;
+    std::uint64_t next_fetch_ms_ = kNeverMs, first_poll_ms_ = kNeverMs;
     std::deque<BufferedBatch> buffered_;
     std::size_t buffered_bytes_ = 0;
     std::optional<RecordCursor> reader_;  // of the first buffered batch

@@ -1,85 +1,72 @@
-// Fetches the committed batches of one partition in order, and continues after records that have expired or are lost.
-// A batch may have fewer records than offsets, or none. Pure.
+// The loop by which every gateway follows a partition's log. Pure.
+//
+// Each fetch ends in one event: records, a gap, a rewind or a failure. A reader keeps only its reactions to them.
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
-#include <optional>
-#include <set>
-#include <string>
-#include <string_view>
+#include <functional>
 #include <vector>
 
-#include "node/gateway/session/divergence_search.h"
 #include "node/gateway/session/request_channel.h"
 #include "node/gateway/session/retry.h"
+#include "schema/topics/log_position.h"
 
 namespace sedge::gateway {
 
-enum class StartAt : std::uint8_t { beginning, end };
-
+// It may have fewer records than offsets, or none.
 struct FetchedBatch {
     BatchHeader header;
     SharedBytes bytes;
 };
 
+struct FetchEvent {
+    using Step = LogPosition::Step;
+
+    Step step = Step::failed;
+    Offset from, to;  // the position before and after the response, which only a gap or a rewind moves
+    Status status{};  // the cause of anything but `records` and `again`
+    // With `records`:
+    const FetchResponse* log = nullptr;
+    std::vector<FetchedBatch> batches{};  // verified; the first may begin before `from`
+
+    bool has_failed() const { return step == Step::failed || step == Step::other_topic; }
+    // Whether a reader at `offset` has all that is committed.
+    bool is_at_end(Offset offset) const {
+        return log != nullptr && offset >= log->stable_end.value_or(log->high_watermark);
+    }
+};
+
+// For the reply to a fetch that `position` was named in. The event refers to the reply.
+FetchEvent follow(LogPosition& position, const Reply& reply);
+
 class PartitionFetcher {
   public:
-    // No method may destroy the fetcher.
-    class Owner {
-      public:
-        // The first call in the handling of every response.
-        virtual void on_fetch_finished() = 0;
-        // Reading starts here; or continues here, because the log no longer has the records that were fetched.
-        virtual void on_position(PartitionIndex partition, ReadPosition position) = 0;
-        // The first batch may start before `from`. Returns false if there is no capacity; the batches are then fetched
-        // again later.
-        virtual bool on_batches(PartitionIndex partition, Offset from, std::vector<FetchedBatch> batches) = 0;
-        // Records were skipped, or will be read again.
-        virtual void on_discontinuity(std::string cause) = 0;
-        // The topic may have been deleted or recreated.
-        virtual void on_topic_in_doubt() = 0;
+    // It advances the position past the batches that it takes; the others come again.
+    using Handler = std::function<void(FetchEvent&)>;
 
-      protected:
-        ~Owner() = default;
-    };
+    explicit PartitionFetcher(RequestChannel& channel) : call_(channel) {}
 
-    // `topic` must outlive the fetcher. `start` applies if there is no `position`.
-    PartitionFetcher(RequestChannel& channel, Owner& owner, std::string_view topic, PartitionId partition,
-                     std::optional<ReadPosition> position, StartAt start);
-
-    // Sends the next request. Requires !is_pending().
-    void fetch(std::uint32_t max_bytes, std::uint32_t max_wait_ms, const RecordFilter& filter);
-
+    // Sends the request from the position. Requires that retry() is due.
+    void fetch(FetchRequest request, Handler handler);
     bool is_pending() const { return call_.is_pending(); }
-    // Whether the last response reached the last stable offset. The next fetch is then a long poll.
-    bool is_caught_up() const { return is_caught_up_; }
-    bool has_position() const { return position_.has_value(); }
-    // The log's first offset, by the last response.
-    Offset log_start() const { return log_start_; }
+    void cancel() { call_.cancel(); }
+
+    const LogPosition& position() const { return position_; }
+    void advance(ReadPosition to) { position_.advance(to); }
+    // Cancels the pending fetch.
+    void start_at(LogPosition position);
+
+    // The fetcher notes each success and failure there.
+    Retry& retry() { return retry_; }
     const Retry& retry() const { return retry_; }
+    // For a handler that has no use for a response, and notes a failure: the failures before it still count.
+    Retry& undo_success() { return retry_ = retry_before_; }
+    // For a reader that knows the topic's id itself.
+    void forget_topic() { position_.forget_topic(); }
 
   private:
-    void on_reply(const Reply& reply);
-    Status on_error(const ErrorResponse& error);
-    Status on_fetched(const FetchResponse& response, const std::vector<SharedBytes>& frames);
-    Status on_probe(const FetchResponse& response, const std::vector<FetchedBatch>& batches);
-    void finish_search();
-    void skip_to(Offset next, std::string_view cause);
-    std::string name() const;
-
-    Owner& owner_;
-    const std::string_view topic_;
-    const PartitionId partition_;
-    const StartAt start_;
     RequestChannel::Call call_;
-    Retry retry_;
-    std::optional<ReadPosition> position_;  // of the next fetch
-    std::optional<DivergenceSearch> search_;
-    std::set<Epoch> read_epochs_;  // the highest few
-    Epoch surviving_epoch_;        // of the last record that the search has found unchanged
-    Offset log_start_;
-    bool is_caught_up_ = false;
+    Retry retry_, retry_before_;
+    LogPosition position_;
 };
 
 }  // namespace sedge::gateway

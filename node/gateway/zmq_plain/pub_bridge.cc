@@ -19,7 +19,8 @@ PubBridge::PubBridge(RequestChannel& channel, PeerSocket& socket, const ZmqEntry
       consumer_(channel,
                 {.topic = entry.topic,
                  .start = entry.sends_last_values ? StartAt::beginning : StartAt::end,
-                 .filter = {entry.keys}},
+                 .filter = {entry.keys},
+                 .wants_repeated = entry.sends_last_values},
                 [this](const TopicLayout& layout) {
                     if (last_values_) last_values_->on_topic(layout);
                     for (std::uint32_t i = 0; i < layout.partitions; ++i)
@@ -61,7 +62,7 @@ std::uint64_t PubBridge::publish_available(std::uint64_t now_ms) {
     if (held_) {
         if (consumer_.is_refreshing_topic()) return kNeverMs;
         if (consumer_.awaits_acknowledgement(held_->ticket))
-            take(now_ms, {held_->ticket, view_of(held_->stored)}, origin_of(held_->stored));
+            take(now_ms, {held_->ticket, view_of(held_->stored), held_->is_repeated}, origin_of(held_->stored));
         held_.reset();
     }
     const std::size_t max_records = std::max<std::size_t>(1, kMaxRecordsPerPoll / (queues_.size() + 1));
@@ -72,7 +73,8 @@ std::uint64_t PubBridge::publish_available(std::uint64_t now_ms) {
         const std::optional<RecordOrigin> origin = last_values_ ? consumer_.origin() : std::nullopt;
         if (last_values_ && last_values_->depends_on_layout(*consumed, origin)) {
             const RecordTicket& ticket = consumed->ticket;
-            held_ = HeldRecord{ticket, key_record_of(ticket.partition, ticket.offset, consumed->record, origin)};
+            held_ = HeldRecord{ticket, key_record_of(ticket.partition, ticket.offset, consumed->record, origin),
+                               consumed->is_repeated};
             consumer_.refresh_topic();
             return kNeverMs;
         }
@@ -88,7 +90,8 @@ std::size_t PubBridge::take(std::uint64_t now_ms, const ConsumedRecord& consumed
         const OutgoingMessage message =
             last_values_ ? last_values_->message_for(consumed.record) : message_of({}, consumed.record);
         bytes = message.size_bytes();
-        if (!last_values_ || last_values_->add(now_ms, consumed, origin, message)) publish(message, consumed.record);
+        if ((!last_values_ || last_values_->add(now_ms, consumed, origin, message)) && !consumed.is_repeated)
+            publish(message, consumed.record);
     }
     consumer_.acknowledge(consumed.ticket);
     return bytes;

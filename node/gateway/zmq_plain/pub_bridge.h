@@ -39,6 +39,7 @@ class PubBridge final : public Bridge {
     struct HeldRecord {
         RecordTicket ticket;
         KeyRecord stored;
+        bool is_repeated = false;
     };
 
     void start_over();

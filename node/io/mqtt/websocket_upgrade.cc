@@ -9,6 +9,7 @@
 
 #include "schema/text/ascii.h"
 #include "schema/text/base64.h"
+#include "schema/util/join.h"
 
 namespace sedge::node {
 namespace {
@@ -18,7 +19,7 @@ constexpr std::size_t kWebSocketKeyBytes = 24;  // 16 bytes in base64
 bool lists_token(const gateway::HttpHead& head, std::string_view field, std::string_view token) {
     for (const auto& [name, value] : head.fields) {
         if (name != field) continue;
-        for (const std::string_view each : gateway::split_at(',', value)) {
+        for (const std::string_view each : split_at(',', value)) {
             if (lower_case(trimmed(each)) == token) return true;
         }
     }

@@ -78,7 +78,7 @@ def replace_disk(mesh, holder):
 
 @pytest.mark.parametrize("new", [5, 20])
 def test_what_a_new_disk_stores_is_not_passed_over(new_node, new):
-    """A topic's only disk is replaced, and new records get the offsets that the group has read."""
+    """A topic's only disk is replaced, and the new records follow the offsets that the group has read."""
     mesh = Mesh(new_node, 3).start()
     mesh.create_topic("t", replicas=1)
     sedge = Sedge(*mesh.nodes)
@@ -86,9 +86,7 @@ def test_what_a_new_disk_stores_is_not_passed_over(new_node, new):
     assert sedge.lines("consume", "t", "-g", "g", "-e") == ["old"] * 10
     replace_disk(mesh, mesh.leader("t"))
     sedge.run("produce", "t", stdin=b"new\n" * new)
-    told = sedge.run("consume", "t", "-g", "g", "-e", ok=False)
-    assert told.stdout.split() == [b"new"] * new
-    assert told.returncode == 5 and b"other records have these offsets now" in told.stderr
+    assert sedge.lines("consume", "t", "-g", "g", "-e") == ["new"] * new
     sedge.run("produce", "t", stdin=b"newest\n")
     assert sedge.lines("consume", "t", "-g", "g", "-e") == ["newest"]
 
@@ -106,7 +104,7 @@ def test_a_reader_that_waits_reads_what_a_new_disk_stores(new_node, tmp_path, ne
     wait_until(lambda: sedge.json("group", "describe", "g")["partitions"][0]["member"], "it has its partition")
     replace_disk(mesh, mesh.leader("t"))
     sedge.run("produce", "t", stdin=b"new\n" * new)
-    wait_until(lambda: readers[1].records() == [f"0/{i}" for i in range(new)], "it has read what is new")
+    wait_until(lambda: readers[1].records() == [f"0/{10 + i}" for i in range(new)], "it has read what is new")
     readers[1].end(signal.SIGINT)
 
 

@@ -96,7 +96,7 @@ def test_bodies_become_records_however_they_were_saved(api):
     assert (raw["key"], raw["value_base64"], raw["headers"]) == ("k  ", "/w0K", {"a": ["b", "c"]})
     assert api.values("/topics/t/records?partition=1") == ["one", "", "two"]
     assert api.get("/topics/t/records?partition=2&format=lines") == b"1\n2\n"
-    assert api.headers["Sedge-Next"] == "2:2"
+    assert api.headers["Sedge-Next"].startswith("2:2.")
     one = api.ok("POST", "/topics/t/records?key=boiler", b"x")["records"]
     many = api.ok("POST", "/topics/t/records?key=boiler&input=lines", b"y\nz")["records"]
     assert len({each["partition"] for each in one + many}) == 1
@@ -145,7 +145,8 @@ def test_a_cursor_reads_each_record_once_and_follows_new_partitions(api):
     for partition, count in enumerate([50, 2, 9]):
         lines = "".join(f"{partition}-{offset}\n" for offset in range(count))
         api.ok("POST", f"/topics/t/records?input=lines&partition={partition}", lines.encode())
-    assert api.get("/topics/t/records?limit=12")["next"] == "0:5,1:2,2:5,rest"
+    assert re.fullmatch(r"0:5\.\d+,1:2\.\d+,2:5\.\d+,rest,t\w{8}", api.get("/topics/t/records?limit=12")["next"])
+    assert api.values("/topics/t/records?offset=0:5,1:2,2:5,rest&limit=1")  # as release 0.4 has written it
     assert api.values("/topics/t/records?offset=-1") == ["0-49", "1-1", "2-8"]
     assert api.values("/topics/t/records?offset=0:49,2:8") == ["0-49", "2-8"]
     assert len(api.values("/topics/t/records?offset=@-1h")) == 61

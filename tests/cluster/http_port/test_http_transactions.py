@@ -33,7 +33,7 @@ def test_a_read_ends_at_an_open_transaction_and_passes_an_aborted_one(node: Node
         assert api.ok("POST", "/transactions/line%2F1/abort")["aborted"]
         page = api.get(f"/topics/t/records?offset={page['next']}&wait=30s")
         assert [(each["offset"], each["value"]) for each in page["records"]] == [(4, "d")]
-        assert page["next"] == "0:6,rest" and "skipped" not in page
+        assert page["next"].startswith("0:6.") and "skipped" not in page
     api.ok("POST", "/groups/g/commit", {"topic": "t", "next": page["next"], "metadata": "state 7"})
     assert api.get("/groups/g")["partitions"][0]["metadata"] == "state 7"
     assert not api.ok("POST", "/transactions/first/abort")["aborted"]

@@ -128,7 +128,8 @@ def test_a_get_shows_the_headers_as_a_read_does(node):
     sedge.run(
         "produce", "t", "--input", "json", stdin=json.dumps({"key": "k", "value": "v", "header_list": headers}).encode()
     )
-    assert sedge.json("kv", "get", "t", "k") == sedge.json("consume", "t", "-e")
+    found = sedge.json("kv", "get", "t", "k")
+    assert found.pop("version").startswith("0.") and found == sedge.json("consume", "t", "-e")
 
 
 def test_a_watch_prints_the_present_values_and_then_each_change(node):
@@ -209,8 +210,10 @@ def test_http_has_entity_tags(node):
     Sedge(node).run("topic", "create", "t", "-p", 2, *TABLE)
     assert api.refusal("GET", path).startswith("404 unknown_key")
     assert api.request("PUT", path, b"21", If_Match="*")[0] == 412
-    assert api.request("PUT", path, b"21", If_None_Match="*")[0] == 200 and api.headers["ETag"] == '"0"'
-    assert api.request("PUT", path, b"22", If_None_Match="*")[0] == 412 and api.headers["ETag"] == '"0"'
+    assert api.request("PUT", path, b"21", If_None_Match="*")[0] == 200
+    first = api.headers["ETag"]
+    assert first.startswith('"0.')
+    assert api.request("PUT", path, b"22", If_None_Match="*")[0] == 412 and api.headers["ETag"] == first
     assert api.request("GET", path) == (200, b"21") and api.status(path, If_None_Match='"0"') == 304
     assert api.request("PUT", path, large := b"\xff" * 200_000, If_Match='"0"')[0] == 200
     assert api.request("GET", path) == (200, large) and api.headers["Content-Type"] == "application/octet-stream"
@@ -309,7 +312,7 @@ def test_arguments_arrive_as_they_were_typed(node):
     sedge.run("kv", "put", "t", "--", "--json=", "", stdin=b"not this")
     assert sedge.run("kv", "get", "t", "--", "--json=").stdout == b"\n"
     assert "'++' is one argument too many" in refusal(sedge, "topic", "delete", "t", "++", code=2)
-    assert "'' is not a whole number" in refusal(sedge, "kv", "put", "t", "k", "--if-offset=", "0", code=2)
+    assert "must be a version" in refusal(sedge, "kv", "put", "t", "k", "--if-offset=", "0", code=2)
     assert "--key" in refusal(sedge, "produce", "t", "--key=", code=2)
 
 

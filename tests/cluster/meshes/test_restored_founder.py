@@ -69,7 +69,7 @@ def test_health_names_a_partition_whose_only_log_a_restore_has_taken(new_node, t
     mesh = Mesh(new_node, 3)
     first, second, _ = mesh.nodes
     sedge = Sedge(first.start())
-    sedge.run("topic", "create", "t")
+    sedge.run("topic", "create", "t", "-r", 1)
     first.stop()
     mesh.start()
     backup = copy_of(second, tmp_path)

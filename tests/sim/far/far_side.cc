@@ -113,7 +113,7 @@ class KafkaSide final : public FarSide {
                 if (each.outcome != KafkaLogs::Outcome::committed || each.header.marker != Marker::none) continue;
                 const Status status = for_each_record(
                     assemble_batch(each.header, {}, each.body), [&](Offset /*offset*/, const RecordView& record) {
-                        require(topic != kPushedTopic || record.headers.back().name == gateway::kafka::kOriginHeader,
+                        require(topic != kPushedTopic || record.headers.back().name == kOriginHeader,
                                 "a pushed record names its origin");
                         values[std::string(as_text(record.key.value_or(ByteView())))].emplace_back(
                             as_text(record.value.value_or(ByteView())));

@@ -27,10 +27,10 @@ std::span<const MqttBugName> mqtt_bugs() {
         MqttBugName{MqttBug::retain_first_value, "retain_first_value"},
         MqttBugName{MqttBug::forget_place, "forget_place", 2703},
         MqttBugName{MqttBug::forget_number, "forget_number"},
-        MqttBugName{MqttBug::no_seal, "no_seal", 215},
+        MqttBugName{MqttBug::no_seal, "no_seal", 51},
         MqttBugName{MqttBug::always_valid, "always_valid"},
-        MqttBugName{MqttBug::needs_nothing, "needs_nothing", 467},
-        MqttBugName{MqttBug::forget_mark, "forget_mark", 401},
+        MqttBugName{MqttBug::needs_nothing, "needs_nothing", 984},
+        MqttBugName{MqttBug::forget_mark, "forget_mark", 195},
         MqttBugName{MqttBug::forget_seam_ends, "forget_seam_ends"},
         MqttBugName{MqttBug::trust_linger, "trust_linger", 40},
     };

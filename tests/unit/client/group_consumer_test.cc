@@ -70,7 +70,7 @@ TEST_CASE("the place that a member has gone back to is committed before anything
     append_to(broker, 0, 3);
     CommitOffsetsRequest commit;
     commit.group = "g";
-    commit.offsets.push_back({"t", PartitionIndex{0}, Offset{3}, Epoch{7}});
+    commit.offsets.push_back({"t", PartitionIndex{0}, Offset{2}, Epoch{7}});
     REQUIRE(Connection(to(broker)).call_until(commit, kLongMs).status.ok());
     Group group(broker);
     Member member(broker, only_commit_commits());

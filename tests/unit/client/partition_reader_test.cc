@@ -17,7 +17,7 @@ FetchedBatch batch_at(std::uint64_t base, std::uint32_t count, std::uint32_t epo
 
 FetchAnswer records(std::uint64_t end, std::vector<FetchedBatch> batches) {
     FetchAnswer answer;
-    answer.end = Offset{end};
+    answer.log.end = Offset{end};
     answer.batches = std::move(batches);
     return answer;
 }
@@ -57,7 +57,7 @@ TEST_CASE("offsets of a topic that was made anew are not taken for those of the 
     PartitionReader::Output out;
     const auto answer_by = [&](TopicId topic) {
         FetchAnswer answer = records(1'000, {batch_at(reader.next_offset().value, 5)});
-        answer.topic_id = topic;
+        answer.log.topic_id = topic;
         reader.on_answer(kNow, reader.next_fetch(kNow)->id, std::move(answer), out);
     };
     answer_by({{1}});
@@ -106,74 +106,36 @@ TEST_CASE("records that took the offsets of lost ones are not passed over silent
     CHECK_FALSE(reader.stopped());
 }
 
-TEST_CASE("a reader that is told which record came before its start looks whether it is there", "[partition_reader]") {
+TEST_CASE("a reader names its position, and takes what the leader has checked", "[partition_reader]") {
     PartitionReader reader({Offset{10}, Epoch{1}});
     PartitionReader::Output out;
-    const auto answer = [&](std::uint64_t asked, FetchAnswer with) { answer_next(reader, asked, std::move(with), out); };
-    SECTION("it is, and nothing new yet") {
-        answer(9, records(10, {batch_at(0, 10, 1)}));
-        answer(10, records(20, {batch_at(10, 10, 2)}));
-        SECTION("and it still is when that comes") {
-            answer(9, records(20, {batch_at(0, 10, 1), batch_at(10, 10, 2)}));
-            CHECK(reader.next_offset() == Offset{20});
-            CHECK(out.batches.size() == 1);
-        }
-        SECTION("but the disk was replaced meanwhile") {
-            answer(9, records(20, {batch_at(0, 10, 2), batch_at(10, 10, 2)}));
-            CHECK(reader.stopped());
-            CHECK(out.batches.empty());
-        }
-    }
-    SECTION("another one is") {
-        answer(9, records(20, {batch_at(0, 20, 2)}));
-        CHECK(reader.stopped());
-        CHECK(out.batches.empty());
-        REQUIRE(out.problems.size() == 1);
-        CHECK(out.problems[0].status.code == ErrorCode::offset_out_of_range);
-    }
+    const auto fetch = reader.next_fetch(kNow);
+    REQUIRE((fetch && fetch->known));
+    CHECK(fetch->known->epochs == std::vector<EpochEnd>{{Epoch{1}, Offset{10}}});
+    FetchAnswer answer = records(20, {batch_at(10, 10, 2)});
+    answer.log.epochs.emplace();
+    reader.on_answer(kNow, fetch->id, answer, out);
+    CHECK(reader.next_offset() == Offset{20});
+    CHECK(out.problems.empty());
 }
 
-TEST_CASE("a reader that follows a new log goes on with the first record that it has not seen", "[partition_reader]") {
-    PartitionReader reader({Offset{10}, Epoch{1}}, true);
+TEST_CASE("a reader stops in a log that has changed, unless it follows a new log", "[partition_reader]") {
+    const bool follows = GENERATE(false, true);
+    PartitionReader reader({Offset{10}, Epoch{1}}, follows);
     PartitionReader::Output out;
-    const auto answer = [&](std::uint64_t asked, FetchAnswer with) { answer_next(reader, asked, std::move(with), out); };
-    std::uint32_t parting = 0;
-    SECTION("of another disk") { answer(9, records(20, {batch_at(0, 20, 2)})); }
-    SECTION("of one that is shorter") { answer(9, failure(ErrorCode::offset_out_of_range, Offset{0})); }
-    SECTION("of one that has lost its last record") {
-        answer(9, records(9, {}));
-        answer(10, failure(ErrorCode::offset_out_of_range, Offset{0}));
+    std::uint64_t parting = 0;
+    SECTION("the leader says where") { answer_next(reader, 10, failure(ErrorCode::log_changed, Offset{parting = 5}), out); }
+    SECTION("a leader of 0.4 has a shorter log") { answer_next(reader, 10, failure(ErrorCode::offset_out_of_range, Offset{0}), out); }
+    SECTION("or another record before the position") {
+        answer_next(reader, 10, records(20, {batch_at(10, 10, 2)}), out);
+        answer_next(reader, 9, records(20, {batch_at(5, 5, 2), batch_at(10, 10, 2)}), out);
     }
-    SECTION("of another disk, behind a link that breaks meanwhile") {
-        answer(9, records(20, {batch_at(0, 20, 2)}));
-        answer(0, failure(ErrorCode::unreachable));
-    }
-    SECTION("of one that was cut off, and a node that is busy at times") {
-        answer(9, records(20, {batch_at(5, 15, 2)}));
-        const auto fetch = reader.next_fetch(kNow);
-        REQUIRE(fetch);
-        reader.on_answer(kNow, fetch->id, failure(ErrorCode::busy), out);
-        CHECK_FALSE(reader.next_fetch(kNow));
-        const auto again = reader.next_fetch(reader.resumes_ms());
-        REQUIRE(again);
-        CHECK(again->wants_one_batch);
-        reader.on_answer(kNow, again->id, records(20, {batch_at(0, 5, 1)}), out);
-        parting = 5;
-    }
-    const std::uint64_t later = kNow + 1'000;
-    while (out.batches.empty()) {
-        const auto fetch = reader.next_fetch(later);
-        REQUIRE(fetch);
-        CHECK_FALSE(reader.next_fetch(later));  // one at a time
-        reader.on_answer(later, fetch->id, records(20, {batch_at(parting, 20 - parting, 2)}), out);
-    }
-    CHECK_FALSE(reader.stopped());
+    CHECK(out.batches.empty());
     REQUIRE(out.problems.size() == 1);
-    CHECK(out.problems.front().has_gone_back());
+    CHECK(out.problems.front().status.code == ErrorCode::offset_out_of_range);
     CHECK(out.problems.front().from == Offset{10});
-    CHECK(out.problems.front().to == Offset{parting});
-    CHECK(out.batches.front().from == Offset{parting});
-    CHECK(reader.next_offset() == Offset{20});
+    CHECK(reader.stopped() == !follows);
+    CHECK(reader.next_offset() == Offset{follows ? parting : 10});
 }
 
 // A reader that has seen two answers of ten records each, and so guesses.
@@ -257,7 +219,7 @@ TEST_CASE("a lost fetch is repeated, and the guess behind it forgotten", "[parti
     CHECK(g.reader.resumes_ms() > kNow);
     const auto again = g.reader.next_fetch(kNow + 2'000);
     REQUIRE(again);
-    CHECK(again->offset == Offset{19});  // with the record before: the node may be back with another disk
+    CHECK(again->offset == Offset{20});
 }
 
 TEST_CASE("damaged and removed records are reported, and reading goes on behind them", "[partition_reader]") {

@@ -357,9 +357,17 @@ TEST_CASE("a node whose fetch is lost soon learns that its session has gone", "[
     bool has_lost = false;
     world.site.tamper_with_peers([&](Buffer& frame) {
         const auto envelope = node::decode_peer_envelope(frame);
-        if (envelope && envelope->kind == node::PeerKind::forward_reply &&
-            envelope->to.value == world.site.node(at).id() && !std::exchange(has_lost, true))
-            frame.assign(1, std::byte{});
+        if (!envelope || envelope->kind != node::PeerKind::forward_reply ||
+            envelope->to.value != world.site.node(at).id() || std::exchange(has_lost, true))
+            return;
+        // Only the sender notices that its connection has broken.
+        world.time.later(1'000, [&world, at, from = envelope->from.value] {
+            for (std::size_t each = 0; each < 3; ++each) {
+                if (world.site.node(each).id() == from)
+                    world.site.node(each).on_peer_lost(world.time.clock.now(), world.site.node(at).id());
+            }
+        });
+        frame.assign(1, std::byte{});
     });
     const ScriptedClient second(world, lasting_connect("d"), (at + 1) % 3);
     CHECK(world.until([&] { return !first.socket->is_open(); }, 4'000));

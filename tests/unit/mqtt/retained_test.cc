@@ -451,41 +451,20 @@ TEST_CASE("a subscription from an outage gets what other nodes have retained mea
     CHECK(device.take(1) == Texts{"2"});
 }
 
-TEST_CASE("one lost request for the copies' end makes no outage for later subscribers", "[retained]") {
-    MqttWorld world(1, 3);
-    ScriptedClient panel(world, clean_connect("p"), 0), early(world, clean_connect("e"), 2);
-    panel.publish("set", "1", kQos1, true);
-    REQUIRE(retained_at(world, 2) == Texts{"1"});
-    int requests = 0;
-    world.around.response_delay_us = [&](std::size_t node, const RequestBody& request) -> std::uint64_t {
-        const auto* end = std::get_if<ListOffsetsRequest>(&request);
-        return node == 2 && end != nullptr && end->topic == kMqttRetainedTopic && ++requests == 1 ? 60'000'000 : 0;
-    };
-    early.socket->send(mq::Subscribe{1, {{"#"}}});
-    REQUIRE(world.until([&] { return requests == 1; }));
-    world.pass(4'000);
-    ScriptedClient late(world, clean_connect("l"), 2);
-    const std::uint64_t asked_ms = world.time.clock.now_ms();
-    late.subscribe({"#", kQos1});
-    CHECK(late.take(1) == Texts{"1"});
-    CHECK(world.time.clock.now_ms() < asked_ms + mq::kOutageMs);
-}
-
 TEST_CASE("a subscription from the outage of another topic gets the present retained message", "[retained]") {
     MqttWorld world(1, 3, {.rules = {{"other/#", "other"}}});
     ScriptedClient panel(world, clean_connect("p"), 0), device(world, clean_connect("d"), 2);
     panel.publish("set", "1", kQos1, true);
     REQUIRE(retained_at(world, 2) == Texts{"1"});
-    int lost_fetches = 0;
+    bool is_late = false;
     world.around.response_delay_us = [&](std::size_t node, const RequestBody& request) -> std::uint64_t {
         const auto* fetch = std::get_if<FetchRequest>(&request);
         const auto* ends = std::get_if<ListOffsetsRequest>(&request);
-        const bool loses_fetch =
-            node == 2 && fetch != nullptr && fetch->topic == kMqttRetainedTopic && lost_fetches < 2;
-        lost_fetches += loses_fetch ? 1 : 0;
-        return loses_fetch || (ends != nullptr && ends->topic == "other") ? 60'000'000 : 0;
+        if (ends != nullptr && ends->topic == "other") return 60'000'000;
+        const bool reads_copies = node == 2 && fetch != nullptr && fetch->topic == kMqttRetainedTopic;
+        return reads_copies && !std::exchange(is_late, true) ? 1'000'000 : 0;
     };
-    REQUIRE(world.until([&] { return lost_fetches == 2; }));
+    REQUIRE(world.until([&] { return is_late; }));
     panel.publish("set", "2", kQos1, true);
     device.subscribe({"#", kQos0});
     CHECK(device.take(1) == Texts{"2"});

@@ -79,6 +79,14 @@ inline ZmqDefinition sample_subscribing_entry() {
     return {"feed", true, "sub", true, "tcp://meter:5555", "readings", {"a"}, {{"subscribe", "x"}, {"subscribe", "y"}}};
 }
 
+inline FetchRequest sample_checked_fetch() {
+    return {.topic = "t",
+            .partition = PartitionIndex{3},
+            .offset = Offset{70},
+            .isolation = Isolation::committed,
+            .known = KnownLog{{{Epoch{3}, Offset{40}}, {Epoch{9}, Offset{70}}}}};
+}
+
 inline Named<RequestBody> version_2_requests() {
     const PartitionIndex third{3};
     const std::vector<NamedPartition> partitions{{"alarms", third}, {"t", {}}};
@@ -90,6 +98,9 @@ inline Named<RequestBody> version_2_requests() {
         {"fetch, committed", FetchRequest{"t", third, Offset{7}, 1'000, 500, true, false, Isolation::committed}},
         {"fetch, uncommitted and as stored",
          FetchRequest{"t", third, Offset{7}, 1'000, 0, false, true, Isolation::uncommitted, true}},
+        {"fetch, with a known log", sample_checked_fetch()},
+        {"list_offsets, after a wait",
+         ListOffsetsRequest{"t", third, ListOffsetsRequest::At::end, 0, false, Isolation::committed, 1'500}},
         {"list_offsets, uncommitted",
          ListOffsetsRequest{"t", third, ListOffsetsRequest::At::end, 0, false, Isolation::uncommitted}},
         {"produce_many", ProduceManyRequest{{{"alarms", third, 77}, {"t", {}, 70'000}}, Acks::leader}},
@@ -193,6 +204,17 @@ inline Named<SampleResponse> log_group_and_link_responses() {
     return {
         {"fetch, with the stable end",
          to(FetchRequest{}, FetchResponse{Offset{5}, Offset{99}, Offset{90}, {}, id, Offset{80}, Offset{72}})},
+        {"fetch, with the log's epochs",
+         to(FetchRequest{}, FetchResponse{Offset{5},
+                                          Offset{99},
+                                          Offset{90},
+                                          {},
+                                          id,
+                                          Offset{80},
+                                          {},
+                                          {},
+                                          std::vector<EpochEnd>{{Epoch{3}, Offset{40}}, {Epoch{9}, Offset{70}}}})},
+        {"list_offsets, with the last epoch", to(ListOffsetsRequest{}, ListOffsetsResponse{Offset{77}, Epoch{9}})},
         {"describe_topic, with an open transaction", to(DescribeTopicRequest{}, TopicResponse{{"t", id, {}, {held}}})},
         {"produce, with the append time",
          to(ProduceRequest{}, ProduceResponse{third, Offset{100}, 1, 1, false, 1'700'000'000'123})},

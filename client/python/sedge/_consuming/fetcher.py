@@ -49,7 +49,9 @@ def decode_fetched(response: Response) -> Fetched:
     start, end, high_watermark = (fields.get(name, int) for name in ("start", "end", "high_watermark"))
     stable_end = fields.get("stable_end", int, high_watermark)
     horizon = fields.get("tombstone_horizon", int, 0)
-    return Fetched(fields.get("topic_id", bytes), start, end, high_watermark, stable_end, horizon, batches)
+    is_checked = fields.optional("epochs", list) is not None
+    epochs = [Position(offset, epoch) for epoch, offset in fields.rows("epochs", int, int)] if is_checked else None
+    return Fetched(fields.get("topic_id", bytes), start, end, high_watermark, stable_end, horizon, batches, epochs)
 
 
 class Fetcher:
@@ -130,7 +132,7 @@ class Fetcher:
         if self._options.group is None or start == "beginning" or isinstance(start, datetime):
             return offset
         try:
-            topic_id = (await self._request(partition, offset, 1, 0, self._options.isolation, {})).topic_id
+            topic_id = (await self._probe(partition, offset)).topic_id
         except DamagedError, OffsetOutOfRangeError:
             return offset  # the reader reports it
         if topic_id == self.topic_ids_at_join.get(partition.topic):
@@ -141,18 +143,18 @@ class Fetcher:
     async def resolve(self, partition: TopicPartition, start: Start) -> int:
         return await resolve_start(self._router, partition, start, self._options.isolation)
 
-    async def fetch(self, partition: TopicPartition, offset: int, is_caught_up: bool) -> Fetched:
+    async def fetch(self, progress: Progress, offset: int, is_caught_up: bool) -> Fetched:
         if is_caught_up:
             async with self._waiting_fetches:
                 await self._inbox.wait_for_space()
-                fetched = await self._request_records(partition, offset, _MAX_WAIT_MS)
+                fetched = await self._request_records(progress, offset, _MAX_WAIT_MS)
             if not (fetched.batches and self._inbox.is_full):
                 return fetched
             # Many waiting fetches can return at once. Those that find no space are repeated as a backlog.
             del fetched
         async with self._backlog_fetches:
             await self._inbox.wait_for_space()
-            pending = asyncio.ensure_future(self._request_records(partition, offset, 0))
+            pending = asyncio.ensure_future(self._request_records(progress, offset, 0))
             try:
                 # A node that is silent must not keep the other nodes' partitions from their turn.
                 await asyncio.wait([pending], timeout=_MAX_WAIT_MS / 1000)
@@ -164,7 +166,7 @@ class Fetcher:
     async def probe(self, partition: TopicPartition, offset: int) -> Fetched:
         """Without the filter, because the reader needs the epoch and the offsets of the stored batch."""
         async with self._waiting_fetches:
-            return await self._request(partition, offset, 1, 0, "uncommitted", {})
+            return await self._probe(partition, offset)
 
     async def check_membership(self) -> None:
         if self._options.group is None:
@@ -172,12 +174,6 @@ class Fetcher:
         fields = await self._describe_group()
         if fields is None or self.member_name() not in (each.get("member", str) for each in fields.children("members")):
             raise RetriableError(f"group {self._options.group!r} does not know this member, which will join again")
-
-    async def committed(self, partition: TopicPartition) -> Position:
-        if (fields := await self._describe_group()) is None:
-            return Position(0)
-        rows = zip(fields.rows("offsets", str, int, int), fields.rows("offset_details", int), strict=False)
-        return next((Position(row[2], epoch) for row, (epoch,) in rows if tuple(row[:2]) == partition), Position(0))
 
     def on_trouble(self, partition: TopicPartition, error: SedgeError, seconds: float) -> None:
         if seconds >= _WARN_AFTER_S and monotonic() >= self._warned_at + _WARN_EVERY_S:
@@ -192,18 +188,13 @@ class Fetcher:
         except SedgeError:  # the group may have gone with the disk
             return None
 
-    async def _request_records(self, partition: TopicPartition, offset: int, wait_ms: int) -> Fetched:
-        options = self._options
-        return await self._request(partition, offset, self._fetch_bytes, wait_ms, options.isolation, options.filter)
-
-    async def _request(
-        self,
-        partition: TopicPartition,
-        offset: int,
-        max_bytes: int,
-        wait_ms: int,
-        isolation: Isolation,
-        wanted: RecordFilter,
-    ) -> Fetched:
-        api, fields = encode_fetch(partition, offset, max_bytes, wait_ms, isolation, wanted)
+    async def _request_records(self, progress: Progress, offset: int, wait_ms: int) -> Fetched:
+        options, partition = self._options, progress.partition
+        api, fields = encode_fetch(partition, offset, self._fetch_bytes, wait_ms, options.isolation, options.filter)
+        epochs = [(each.epoch, each.offset) for each in progress.read_epochs.ends]
+        fields["known"] = {"epochs": epochs, "topic_id": progress.topic_id or None}
         return decode_fetched(await self._router.request(api, fields, partition=partition, hold=wait_ms / 1000))
+
+    async def _probe(self, partition: TopicPartition, offset: int) -> Fetched:
+        api, fields = encode_fetch(partition, offset, 1, 0, "uncommitted", {})
+        return decode_fetched(await self._router.request(api, fields, partition=partition))

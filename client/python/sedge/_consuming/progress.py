@@ -20,20 +20,17 @@ class Position(NamedTuple):
 class ReadEpochs:
     """Where the readers of a partition have left each of its latest epochs, the oldest first."""
 
-    _MOST = 64
+    _MOST = 8
 
     def __init__(self) -> None:
         self.ends: list[Position] = []
 
     def move_to(self, position: Position) -> None:
-        """Forgets what was read beyond the position."""
+        """Forgets what was read beyond the position; and all, if its epoch is unknown."""
         offset, epoch = position
-        while self.ends and (self.ends[-1].offset >= offset or self.ends[-1].epoch == position.epoch):
-            forgotten = self.ends.pop()
-            epoch = position.epoch or forgotten.epoch
+        self.ends = [each for each in self.ends if each.offset < offset and each.epoch < epoch][1 - self._MOST :]
         if offset and epoch:
-            self.ends.append(Position(offset, epoch))
-            del self.ends[: -self._MOST]
+            self.ends.append(position)
 
 
 class Mark(NamedTuple):

@@ -1,8 +1,7 @@
-"""Fetches one partition in order, and notices when its log no longer matches what was read.
+"""Fetches one partition in order.
 
 A power cut can truncate a log with durability=os, and a replaced disk starts it anew. Other records then reuse offsets
-that were read, in another leader epoch. So the reader compares the epoch of the record before its position whenever
-the epoch changes, and after each failure.
+that were read, in another leader epoch. So each fetch names the epochs that were read, and the leader checks them.
 """
 
 import asyncio
@@ -58,18 +57,17 @@ class Fetched(NamedTuple):
     stable_end: int
     tombstone_horizon: int
     batches: list[Batch]
+    epochs: list[Position] | None
+    """None unless the leader has checked what the fetch named. If not empty, it says more than that did."""
 
 
 class Source(Protocol):
-    async def fetch(self, partition: TopicPartition, offset: int, is_caught_up: bool) -> Fetched: ...
+    async def fetch(self, progress: Progress, offset: int, is_caught_up: bool) -> Fetched: ...
 
     async def probe(self, partition: TopicPartition, offset: int) -> Fetched:
         """Fetches one batch without waiting for it."""
 
     async def resolve(self, partition: TopicPartition, start: Start) -> int: ...
-
-    async def committed(self, partition: TopicPartition) -> Position:
-        """The group's commit as the mesh has it now; offset 0 if it is unknown."""
 
     async def check_membership(self) -> None:
         """Raises RetriableError unless the group, if there is one, knows this member."""
@@ -78,8 +76,8 @@ class Source(Protocol):
 
 
 class _Diverged(Exception):
-    def __init__(self, log_start: int) -> None:
-        self.log_start = log_start
+    def __init__(self, next_offset: int) -> None:
+        self.next_offset = next_offset
 
 
 class PartitionReader:
@@ -96,7 +94,7 @@ class PartitionReader:
         self._partition = progress.partition
         self._position = start
         progress.read_epochs.move_to(start)
-        self._is_verified = self._is_caught_up = False
+        self._has_looked_back = self._is_caught_up = False
         self._bounds: LogBounds | None = None
 
     async def run(self) -> None:
@@ -109,7 +107,7 @@ class PartitionReader:
                 backoff.reset()
             except SedgeError as error:
                 failures, failing_since = failures + 1, failing_since if failures else monotonic()
-                self._is_verified = False
+                self._has_looked_back = False
                 self._progress.is_topic_deleted |= isinstance(error, UnknownTopicError)
                 if self._is_temporary(error, failures, monotonic() - failing_since):
                     self._source.on_trouble(self._partition, error, monotonic() - failing_since)
@@ -134,9 +132,9 @@ class PartitionReader:
 
     async def _step(self) -> None:
         try:
-            if not self._is_verified:
-                await self._verify_position()
-                self._is_verified = True
+            if self._options.is_watch and not self._has_looked_back:
+                await self._look_back()  # the node may be back with that record damaged
+                self._has_looked_back = True
             await self._fetch()
         except _Diverged as diverged:
             if not self._is_in_group and not self._options.is_watch:
@@ -144,15 +142,15 @@ class PartitionReader:
                     f"{self._partition} cannot continue at offset {self._position.offset}: "
                     + (_REPLACED if self._position.epoch else "the log ends before it")
                 )
-                error.next_offset = diverged.log_start
+                error.next_offset = diverged.next_offset
                 raise error from None
             await self._source.check_membership()  # the group may have gone back too, to before this member joined
-            self._jump(await self._find_first_unseen(diverged.log_start), _REPLACED)
+            self._jump(diverged.next_offset, _REPLACED)
 
     async def _fetch(self) -> None:
         offset, epoch = self._position
         try:
-            fetched = self._check_topic(await self._source.fetch(self._partition, offset, self._is_caught_up))
+            fetched = self._check_topic(await self._source.fetch(self._progress, offset, self._is_caught_up))
         except (DamagedError, OffsetOutOfRangeError) as error:
             if error.next_offset is not None and error.next_offset > offset:
                 if isinstance(error, DamagedError):
@@ -165,8 +163,11 @@ class PartitionReader:
                 raise
             raise _Diverged(error.next_offset or 0) from None
         batches = [batch for batch in fetched.batches if batch.end_offset > offset]
-        if batches and epoch and batches[0].epoch != epoch:
-            await self._verify_position()
+        if fetched.epochs and fetched.epochs[-1].offset == offset:
+            self._position, self._progress.read_epochs.ends = fetched.epochs[-1], fetched.epochs
+        # A leader of release 0.4 checks nothing.
+        if fetched.epochs is None and batches and batches[0].epoch != epoch and await self._look_back():
+            raise _Diverged(fetched.start)
         for batch in batches:
             if batch.base_offset > self._position.offset:
                 self._report_loss(is_ahead=True)
@@ -202,62 +203,18 @@ class PartitionReader:
         offset = await self._source.resolve(self._partition, "end") if goes_to_end else log_start
         self._jump(offset, "retention removed the records")
 
-    async def _verify_position(self) -> None:
+    async def _look_back(self) -> bool:
+        """True if another record lies before the position than was read there."""
         offset, epoch = self._position
         if epoch == 0 or offset == 0:
-            return
+            return False
         try:
-            fetched = await self._probe(offset - 1)
+            fetched = self._check_topic(await self._source.probe(self._partition, offset - 1))
         except (DamagedError, OffsetOutOfRangeError) as error:
             if isinstance(error, DamagedError):
                 self._report_loss(is_ahead=False)
-            return  # that record is gone; the next fetch tells whether the position is within the log
-        if fetched.batches and fetched.batches[0].base_offset < offset and fetched.batches[0].epoch != epoch:
-            raise _Diverged(fetched.start)
-
-    async def _find_first_unseen(self, log_start: int) -> int:
-        """As in section 10 of the protocol. An older copy of a disk may lack the latest epochs altogether."""
-        offset = log_start
-        for read in reversed(self._progress.read_epochs.ends):
-            offset, has_epoch = await self._find_epoch_end(read, log_start)
-            if has_epoch:
-                return offset
-        if self._is_in_group:
-            committed = await self._source.committed(self._partition)
-            if offset < committed.offset < self._position.offset:
-                end, has_epoch = await self._find_epoch_end(committed, log_start)
-                if has_epoch:
-                    return end
-        return offset
-
-    async def _find_epoch_end(self, read: Position, log_start: int) -> tuple[int, bool]:
-        """A binary search for the first record of a higher epoch. Also tells whether the log has the epoch itself."""
-        high, epoch = read
-        low, has_epoch, has_higher = log_start, False, False
-        asked = low
-        while epoch and low < high:
-            try:
-                fetched = await self._probe(asked)
-            except (DamagedError, OffsetOutOfRangeError) as error:
-                if error.next_offset is not None and asked < error.next_offset < high:
-                    asked = error.next_offset  # the records behind the missing ones decide
-                    continue
-                high = asked
-            else:
-                high = min(high, fetched.end)
-                if not fetched.batches:
-                    if asked < fetched.end:
-                        raise RetriableError(f"offset {asked} is not committed yet")
-                elif fetched.batches[0].epoch > epoch:
-                    high, has_higher = min(high, asked, fetched.batches[0].base_offset), True
-                else:
-                    low = max(asked + 1, fetched.batches[0].end_offset)
-                    has_epoch |= fetched.batches[0].epoch == epoch
-            asked = (low + high) // 2
-        return (max(log_start, high) if has_epoch or has_higher else log_start), has_epoch
-
-    async def _probe(self, offset: int) -> Fetched:
-        return self._check_topic(await self._source.probe(self._partition, offset))
+            return False  # that record is gone; the next fetch tells whether the position is within the log
+        return any(first.base_offset < offset and first.epoch != epoch for first in fetched.batches[:1])
 
     def _check_topic(self, fetched: Fetched) -> Fetched:
         if self._progress.topic_id not in (b"", fetched.topic_id):

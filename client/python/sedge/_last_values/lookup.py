@@ -8,6 +8,18 @@ from ..errors import ProtocolError
 from ..records import Origin, Record
 
 
+class Version(int):
+    """The offset of a key's value. It knows the record's epoch too, since a log that loses records reuses offsets."""
+
+    epoch = 0
+
+    @classmethod
+    def of(cls, offset: int, epoch: int) -> Version:
+        version = cls(offset)
+        version.epoch = epoch
+        return version
+
+
 class Found(NamedTuple):
     record: Record | None
     """The key's last record, which may be a tombstone."""
@@ -32,7 +44,7 @@ def _decode_record(topic: str, fields: Fields) -> Record:
     return Record(
         topic=topic,
         partition=fields.get("partition", int),
-        offset=fields.get("offset", int),
+        offset=Version.of(fields.get("offset", int), fields.get("epoch", int, 0)),
         key=fields.get("key", bytes),
         value=fields.optional("value", bytes),
         headers=_decode_headers(fields),

@@ -47,7 +47,7 @@ class Condition(NamedTuple):
         if self.is_empty:
             return {}
         name, value = ("if_absent", True) if self.if_absent else ("if_offset", self.if_offset)
-        return {name: value, "min_offset": self.min_offset}
+        return {name: value, "if_epoch": getattr(self.if_offset, "epoch", None), "min_offset": self.min_offset}
 
 
 class _Write(NamedTuple):

@@ -16,7 +16,8 @@ namespace {
 using OriginPosition = OriginTable::Position;
 
 constexpr std::uint32_t kOriginNameFields = 4, kOriginPositionFields = 5;
-constexpr std::uint32_t kOwnedPositionFields = 7, kRelayedPositionFields = 11, kPartialPositionFields = 13;
+constexpr std::uint32_t kOwnedPositionFields = 7, kRelayedPositionFields = 11, kPartialPositionFields = 13,
+                        kShippedPositionFields = 17;
 
 // A sender that is no user is judged by every cursor, since it may move each. On an open mesh, only pulls own theirs.
 bool counts_for(std::uint64_t sender, const OriginPosition& position) {
@@ -67,7 +68,12 @@ bool read_origin_position(MsgpackReader& reader, OriginPosition& out) {
     const bool has_tag = MsgpackReader(reader).uint().has_value();
     if (has_tag && !read_origin_u32(reader, out.filters_tag)) return false;
     out.is_partial = has_tag || reader.boolean().value_or(false);
-    return fields == kPartialPositionFields && !reader.failed() && (out.is_partial || !range.keys.empty());
+    CopiedRange& lines = out.lines;
+    const bool has_lines = fields == kShippedPositionFields && reader.read_uint(lines.source) && lines.source != 0 &&
+                           read_origin_u32(reader, lines.epoch.value) && reader.read_uint(lines.first.value) &&
+                           reader.read_uint(lines.end.value);
+    return (fields == kPartialPositionFields || has_lines) && !reader.failed() &&
+           (out.is_partial || !range.keys.empty());
 }
 
 bool read_origin_positions(MsgpackReader& reader, std::uint32_t count, std::vector<OriginPosition>& positions) {
@@ -81,9 +87,12 @@ bool read_origin_positions(MsgpackReader& reader, std::uint32_t count, std::vect
 }
 
 void write_origin_position(MsgpackWriter& writer, const OriginPosition& position) {
-    const auto& [cursor, batch_offset, gap_ms, owner, moved_ms, range, is_partial, filters_tag] = position;
+    const auto& [cursor, batch_offset, gap_ms, owner, moved_ms, range, is_partial, filters_tag, lines] = position;
     const bool has_all = is_partial || !range.keys.empty();
-    writer.array(has_all ? kPartialPositionFields : range.source == 0 ? kOwnedPositionFields : kRelayedPositionFields);
+    writer.array(lines.source != 0   ? kShippedPositionFields
+                 : has_all           ? kPartialPositionFields
+                 : range.source == 0 ? kOwnedPositionFields
+                                     : kRelayedPositionFields);
     write_uints(writer, {cursor.next.value, cursor.last_epoch.value, cursor.missed, batch_offset.value, gap_ms});
     write_uints(writer, {owner, moved_ms});
     if (has_all || range.source != 0)
@@ -91,11 +100,16 @@ void write_origin_position(MsgpackWriter& writer, const OriginPosition& position
     if (!has_all) return;
     writer.bin(as_bytes(range.keys));
     filters_tag != 0 ? writer.uint(filters_tag) : writer.boolean(is_partial);
+    if (lines.source != 0) write_uints(writer, {lines.source, lines.epoch.value, lines.first.value, lines.end.value});
 }
 
 }  // namespace
 
+// A follower of release 0.4 reads only positions without lines, and gets only settled ones.
 void OriginTable::Origin::settle(Offset to) {
+    for (Position& each : std::span(positions).first(static_cast<std::size_t>(count_positions_below(positions, to)))) {
+        if (each.lines.source != 0) past.add_relayed({std::exchange(each.lines, {})});
+    }
     const auto kept = positions.begin() + count_obsolete_positions(positions, to);
     for (auto each = positions.begin(); each != kept; ++each) {
         const OriginCursor& cursor = each->cursor;
@@ -147,8 +161,12 @@ OriginTable OriginTable::change_by(const BatchExtension& extension, Offset batch
     position.filters_tag = extension.is_partial ? extension.filters_tag : before.filters_tag;
     if (range.source != 0 && (position.is_partial || range.source != source_tag(step.topic_id, step.partition)))
         position.relayed = {range, std::string(extension.origin.value_or(BatchOrigin{}).keys)};
-    else if (extension.lines && !step.mesh_id.starts_with(kShippedSourcePrefix))
-        position.relayed = {extension.lines->bytes};
+    if (extension.lines && !step.mesh_id.starts_with(kShippedSourcePrefix)) {
+        if (position.relayed.source == 0)
+            position.relayed = {extension.lines->bytes};
+        else if (position.is_partial)
+            position.lines = extension.lines->bytes;
+    }
     OriginTable change;
     Origin& origin =
         change.find_or_add({std::string(step.mesh_id), step.topic_id, step.partition}, std::string(step.topic));
@@ -208,7 +226,9 @@ bool OriginTable::has_received(const CopiedRange& range, const CursorStep& step,
         const Origin& origin = entry.second;
         if (!counts_for(owner, origin.positions.back())) return false;
         if (std::ranges::any_of(origin.past.relayed(), overlaps) ||
-            std::ranges::any_of(origin.positions, overlaps, &Position::relayed))
+            std::ranges::any_of(origin.positions, [&](const Position& each) {
+                return overlaps(each.relayed) || each.lines.overlaps(range);
+            }))
             return true;
         if (source_tag(topic_id, partition) != range.source || origin.positions.back().is_partial ||
             (topic_id == step.topic_id && mesh_id == step.mesh_id))
@@ -261,7 +281,9 @@ std::vector<CopiedRange> OriginTable::relayed_below(Offset end, const std::vecto
     std::vector<CopiedRange> ranges;
     for (const auto& [key, origin] : origins_) {
         if (std::ranges::none_of(origin.past.relayed(), is_wanted) &&
-            std::ranges::none_of(origin.positions, is_wanted, &Position::relayed))
+            std::ranges::none_of(origin.positions, [&](const Position& each) {
+                return is_wanted(each.relayed) || is_wanted({each.lines});
+            }))
             continue;
         auto older = origin.below(end);
         if (!older || !counts(older->positions.back().owner)) continue;

@@ -34,6 +34,8 @@ class OriginTable {
         ReceivedRange relayed{};        // the batch at its origin, unless the cursor itself vouches for it
         bool is_partial = false;        // since this batch or an earlier one; see BatchExtension
         std::uint32_t filters_tag = 0;  // of the newest partial step
+        CopiedRange
+            lines{};  // the bytes of a shipped file, if `relayed` holds another range; until the batch is settled
         bool operator==(const Position&) const = default;
     };
     // A cursor as some batches have left it.

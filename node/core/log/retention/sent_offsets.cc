@@ -48,8 +48,7 @@ Offset SentOffsets::find(std::uint64_t link, const Partition& partition) const {
     const auto found = marks_.find({link, partition.id});
     if (found == marks_.end()) return {};
     const Mark& mark = found->second;
-    if (partition.log == nullptr) return mark.sent;
-    const auto steps = partition.log->lineage.steps();
+    const auto steps = partition.lineage.steps();
     const auto later = std::ranges::upper_bound(steps, mark.last_epoch, {}, &Lineage::Step::epoch);
     return later == steps.end() ? mark.sent : std::min(mark.sent, later->first);
 }

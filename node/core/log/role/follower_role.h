@@ -70,9 +70,6 @@ class FollowerRole {
     bool begin_setting_aside();
     // `from` is absent if the copy has failed.
     void end_setting_aside(std::optional<Offset> from);
-    // See fork_search.h.
-    std::optional<Offset> fork() const { return fork_; }
-    void on_fork_found(Offset at) { fork_ = at; }
 
     // --- A move's copy on a full node; see incoming_copy.h ---
     bool lacks_space() const { return waits_for_space_until_ms_ != 0; }
@@ -95,7 +92,7 @@ class FollowerRole {
     std::uint64_t round_ = 0;
     Offset durable_end_;
     Offset leader_watermark_, leader_end_, heard_watermark_;
-    std::optional<Offset> set_aside_from_, fork_;
+    std::optional<Offset> set_aside_from_;
     std::uint64_t waits_for_space_until_ms_ = 0;
     std::uint64_t copy_discarded_ms_ = 0;
 };

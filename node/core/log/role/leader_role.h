@@ -16,7 +16,9 @@ namespace sedge::node {
 
 class LeaderRole {
   public:
-    explicit LeaderRole(LeaderReplicas known) : replicas(std::move(known)) {}
+    LeaderRole(std::uint64_t now_ms, LeaderReplicas known) : replicas(std::move(known)), since_ms_(now_ms) {}
+    // When this node has begun to lead.
+    std::uint64_t since_ms() const { return since_ms_; }
     // The counter for StreamOutbox::add().
     std::uint64_t& stream_order() { return stream_order_; }
 
@@ -28,6 +30,7 @@ class LeaderRole {
     MoveWatch move;
 
   private:
+    std::uint64_t since_ms_;
     std::uint64_t stream_order_ = 0;
 };
 

@@ -189,6 +189,7 @@ bool UncleanRecovery::on_log_question(const PeerEnvelope& envelope) {
     if (!id) return false;
     const Partition* partition = catalogue_.find(*id);
     const bool has_log = partition != nullptr && partition->role != nullptr;
+    if (!has_log && !witness_->can_witness()) return true;
     LogState state = has_log ? state_of(*partition) : LogState{*id, {}, {}, {}, {}};
     state.remembered = std::max(state.remembered, witness_->witnessed_end(*id));
     Buffer payload;

@@ -20,7 +20,7 @@ constexpr std::uint64_t kRetrySetAsideMs = 2'000;
 // copy of other records.
 Offset shared_end(const Partition& partition, const Chunk& chunk) {
     const auto compare = partition.role->chosen()->is_unclean ? common_end : common_end_with_leader;
-    return compare(partition.log->lineage, partition.end, *chunk.lineage, chunk.end);
+    return compare(partition.lineage, partition.end, *chunk.lineage, chunk.end);
 }
 
 }  // namespace
@@ -38,7 +38,6 @@ Follower::Follower(const BrokerOptions& options, Catalogue& catalogue, Cluster& 
       outbox_(outbox),
       listeners_(listeners),
       counters_(counters),
-      forks_(catalogue, reads),
       incoming_(options, catalogue, writes, appender) {}
 
 // --- Messages to the leader ---
@@ -57,7 +56,7 @@ void Follower::request_records(Now now, Partition& partition) {
     if (IncomingCopies::is_waiting(now, partition)) return;
     follower.on_requested(now.monotonic_ms);
     outbox_.add_follow(role.chosen()->leader,
-                       {partition.id, role.epoch(), partition.log->id, partition.end, partition.log->lineage});
+                       {partition.id, role.epoch(), partition.log->id, partition.end, partition.lineage});
 }
 
 void Follower::report_progress(Now now, Partition& partition) {
@@ -141,14 +140,14 @@ bool Follower::on_history(Now now, Partition& partition, const Chunk& chunk, con
 bool Follower::rejoin(Now now, Partition& partition, const Chunk& chunk) {
     if (must_wait_for_refill(partition)) return false;
     const ReplicaLog& log = *partition.log;
-    const bool is_empty = log.lineage.steps().empty();
+    const bool is_empty = partition.lineage.steps().empty();
     const Offset shared = is_empty ? chunk.end : shared_end(partition, chunk);
     // The chunk begins earlier if this log has a part of a range that the leader has declared lost.
     const Offset common = std::min({shared, partition.end, chunk.base});
     // Records that the leader's retention has passed are not worth a copy, unless the leader may never have had them.
-    std::optional<Offset> unshared = std::max({common, partition.start, chunk.start});
-    if (shared == Offset{} && partition.is_unconfirmed()) unshared = forks_.find(partition, *chunk.lineage, chunk.end);
-    if (!unshared || !is_set_aside(partition, *unshared)) return false;
+    const Offset unshared = partition.is_unconfirmed() ? std::max(shared, partition.start)
+                                                       : std::max({common, partition.start, chunk.start});
+    if (!is_set_aside(partition, unshared)) return false;
     // Retention has passed the common end, or the leader's history lacks records that were committed here.
     // Rewritten batches were committed too, and cannot be cut in two.
     const Offset committed = std::max(partition.high_watermark, std::min(rewritten_to(partition), partition.end));
@@ -276,7 +275,7 @@ bool Follower::accept_mark(Now now, Partition& partition, const Chunk& chunk) {
     if (!chunk.mark && partition.compacted == nullptr) return true;
     const CompactionMark leader = chunk.mark.value_or(CompactionMark{});
     const CompactionMark own = partition.compacted == nullptr ? CompactionMark{} : partition.compacted->mark;
-    const bool is_empty = partition.log->lineage.steps().empty();
+    const bool is_empty = partition.lineage.steps().empty();
     const bool is_same_version = own.version == leader.version;
     FollowerRole& follower = partition.role->follower();
     if (!is_empty && !is_same_version && partition.end < leader.horizon) {
@@ -307,7 +306,7 @@ bool Follower::store_frame(Now now, Topic& topic, Partition& partition, const Sh
         if (header->end_offset() > partition.end) {
             if (!incoming_.may_store(now, partition, header->size_bytes)) return false;
             // After a purge, a new log may begin inside a batch.
-            const bool is_new = partition.start == partition.end && partition.log->lineage.steps().empty();
+            const bool is_new = partition.start == partition.end && partition.lineage.steps().empty();
             if (header->epoch < partition.last_epoch && !(header->is_lost && header->epoch == Epoch{})) return false;
             if (header->base_offset < partition.end && !is_new) {
                 if (header->is_lost || !store_tail(now, topic, partition, frame.part(at, header->size_bytes)))

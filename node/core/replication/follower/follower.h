@@ -11,7 +11,6 @@
 
 #include "node/core/journal/disk_reads.h"
 #include "node/core/log/log_appender.h"
-#include "node/core/replication/follower/fork_search.h"
 #include "node/core/replication/moves/incoming_copy.h"
 #include "node/core/replication/replica_counters.h"
 #include "node/core/replication/replica_listeners.h"
@@ -68,7 +67,6 @@ class Follower final : private ReadOwner {
     ReplicaOutbox& outbox_;
     const ReplicaListeners& listeners_;
     ReplicaCounters& counters_;
-    ForkSearch forks_;
     IncomingCopies incoming_;
     std::map<std::uint64_t, SetAside> copies_;  // by read id
 };

@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::size_t kMaxElectionProblems = 100;
 
-LogPosition position_of(const Partition& partition) { return {partition.log->lineage.last_epoch(), partition.end}; }
+LogTip position_of(const Partition& partition) { return {partition.lineage.last_epoch(), partition.end}; }
 
 std::string isr_wait_text(std::uint64_t waited_ms, std::uint64_t isr_wait_ms) {
     if (isr_wait_ms == UINT64_MAX) return "It waits for ever (--isr-wait)";

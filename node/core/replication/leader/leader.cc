@@ -18,10 +18,9 @@ namespace {
 // The offset from which the follower's log continues: the end of what it shares with the leader's.
 Offset rejoin_offset(const Partition& partition, const Follow& follow) {
     // A log without records conflicts with no other.
-    const Offset common =
-        follow.lineage.steps().empty()
-            ? follow.end
-            : common_end_with_leader(follow.lineage, follow.end, partition.log->lineage, partition.end);
+    const Offset common = follow.lineage.steps().empty()
+                              ? follow.end
+                              : common_end_with_leader(follow.lineage, follow.end, partition.lineage, partition.end);
     return std::clamp(common, partition.start, partition.end);
 }
 

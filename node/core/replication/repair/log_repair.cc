@@ -96,8 +96,8 @@ void LogRepair::begin_copy(std::uint64_t now_ms, Partition& partition) {
     if (damage == log.damage.end()) return;
     std::vector<NodeId> sources = node_.living_replicas(partition.id);
     if (sources.empty()) return;
-    const Offset to = std::min(damage->to, log.lineage.epoch_end(damage->from));
-    const Epoch epoch = log.lineage.epoch_of(damage->from).value_or(Epoch{});
+    const Offset to = std::min(damage->to, partition.lineage.epoch_end(damage->from));
+    const Epoch epoch = partition.lineage.epoch_of(damage->from).value_or(Epoch{});
     Job job{{0, RepairRequest::Kind::copy, partition.id, epoch, damage->from, to}, log.id, std::move(sources)};
     job.readable_from = to;
     send_request(now_ms, jobs_.emplace(partition.id, std::move(job)).first->second);
@@ -207,7 +207,7 @@ bool LogRepair::on_read(std::uint64_t now_ms, std::uint64_t read_id, const ReadR
 ReplicaLog::Damage* LogRepair::damage_of(const Job& job) {
     Partition* partition = catalogue_.find(job.request.partition);
     if (partition == nullptr || partition->log == nullptr || partition->log->id != job.log) return nullptr;
-    if (partition->log->lineage.epoch_of(job.request.from).value_or(Epoch{}) != job.request.epoch) return nullptr;
+    if (partition->lineage.epoch_of(job.request.from).value_or(Epoch{}) != job.request.epoch) return nullptr;
     auto& all = partition->log->damage;
     const auto found = std::ranges::find(all, job.request.from, &ReplicaLog::Damage::from);
     return found == all.end() ? nullptr : &*found;

@@ -37,9 +37,9 @@ void RepairSource::copy(NodeId from, RepairRequest request, const Partition& par
     const Offset durable_end =
         role.has_leader_role() ? role.leader().replicas.own_end() : role.follower().durable_end();
     const Offset end = std::min({request.to, std::max(durable_end, partition.high_watermark),
-                                 partition.next_lost(request.from), partition.log->lineage.epoch_end(request.from)});
+                                 partition.next_lost(request.from), partition.lineage.epoch_end(request.from)});
     // Epoch 0 stands for the records from before the log had replicas, which are the same in all logs.
-    const auto epoch = partition.log->lineage.epoch_of(request.from);
+    const auto epoch = partition.lineage.epoch_of(request.from);
     const bool is_same_history = epoch == request.epoch || epoch == Epoch{} || request.epoch == Epoch{};
     const bool has_them = request.from >= partition.start && request.from < end && is_same_history;
     if (!has_them) return reply(from, {request.ticket, false, request.to});

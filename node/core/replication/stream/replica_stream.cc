@@ -31,7 +31,7 @@ bool is_in_isr(const Partition& partition, NodeId node, const FollowerProgress& 
 bool has_readers_at_followers(const Topic& topic) { return !topic.description.name.starts_with("__"); }
 
 Chunk chunk_header(const Partition& partition, Offset base, std::size_t frames, bool with_history) {
-    const Lineage& history = partition.log->lineage;
+    const Lineage& history = partition.lineage;
     const bool has_previous = base > partition.start;
     return {
         .partition = partition.id,

@@ -9,6 +9,7 @@
 #include "node/core/log/filtering/batch_filter.h"
 #include "node/core/log/recent_cache.h"
 #include "node/core/replication/known_end.h"
+#include "node/core/requests/fetch/position_check.h"
 #include "schema/util/format.h"
 #include "schema/util/to_size.h"
 
@@ -35,6 +36,11 @@ Offset listed_end(const Partition& partition, std::optional<Isolation> isolation
     return isolation ? visible_end(partition, isolation) : version_1_end(partition);
 }
 
+ListOffsetsResponse listing_of(const Partition& partition, Offset offset) {
+    offset = std::max(offset, partition.start);
+    return {offset, partition.position_at(offset).last_epoch};
+}
+
 }  // namespace
 
 FetchService::FetchService(const CoreContext& context, Responder& responder, DiskReads& disk, ReplicaManager& replicas,
@@ -58,7 +64,10 @@ void FetchService::on_fetch(Now now, const ConnectionId& from, std::uint64_t cor
     now_ = now;
     const Partition* partition = find_partition(from, correlation_id, request.topic, request.partition);
     if (partition == nullptr) return;
-    const std::uint32_t wait_ms = std::min(request.max_wait_ms, limits::kMaxFetchWaitMs);
+    // A reader that knows no epoch learns it at once, since the log could change during a wait.
+    const bool has_news = request.known && request.known->epochs.empty() &&
+                          !epochs_to_tell(*request.known, request.offset, *partition).empty();
+    const std::uint32_t wait_ms = has_news ? 0 : std::min(request.max_wait_ms, limits::kMaxFetchWaitMs);
     const std::size_t max_bytes = std::min<std::size_t>(request.max_bytes, limits::kMaxFetchBytes);
     const std::uint64_t last_ms = now.monotonic_ms + wait_ms;
     const bool is_follower = partition->is_replicated() && !partition->is_leader();
@@ -80,7 +89,8 @@ void FetchService::on_fetch(Now now, const ConnectionId& from, std::uint64_t cor
            wait_ms > 0,
            {},
            std::move(filter),
-           request.permitted},
+           request.permitted,
+           request.known},
           wait_ms > 0 && !lifecycle_.is_shutting_down());
 }
 
@@ -93,14 +103,25 @@ void FetchService::on_list_offsets(Now now, const ConnectionId& from, std::uint6
     if (Status status = check_end_is_known(options_, *partition, request.any_replica); !status.ok())
         return responder_.reject(from, correlation_id, std::move(status));
     request.topic = {};  // it points into the message
-    auto serve = [this, from, correlation_id, partition, request] {
+    const Offset former_end = end_before_wait(now, *partition, request.waited_ms);
+    auto serve = [this, from, correlation_id, partition, request, former_end] {
         const Offset end = listed_end(*partition, request.isolation);
         if (request.at == ListOffsetsRequest::At::end || partition->start >= end)
-            return responder_.respond(from, correlation_id, ListOffsetsResponse{end});
+            return responder_.respond(from, correlation_id, listing_of(*partition, std::min(end, former_end)));
         queue_read(TimeLookup{from, correlation_id, partition->id, request.timestamp_ms, request.isolation});
     };
     if (!partition->is_leader()) return serve();
     replicas_.read_as_leader(now, *partition, {from, correlation_id, std::move(serve), request.any_replica});
+}
+
+// Where the log ended when this node began to lead it, if that was during the wait; otherwise the highest offset.
+Offset FetchService::end_before_wait(Now now, const Partition& partition, std::uint64_t waited_ms) const {
+    const bool is_elected = partition.is_leader();
+    const std::uint64_t since_ms = is_elected ? partition.role->leader().since_ms() : lifecycle_.started_ms();
+    const bool has_written =
+        partition.lineage.last_epoch() == (is_elected ? partition.role->epoch() : lifecycle_.epoch());
+    return has_written && now.monotonic_ms - since_ms < waited_ms ? partition.lineage.steps().back().first
+                                                                  : Offset{UINT64_MAX};
 }
 
 Partition* FetchService::find_partition(const ConnectionId& from, std::uint64_t correlation_id,
@@ -126,22 +147,30 @@ Partition* FetchService::check_range(const PendingFetch& fetch) {
         reject(fetch, moved_away(options_));
         return nullptr;
     }
-    if (const auto next = partition->lost_until(fetch.offset);
-        next && fetch.offset < visible_end(*partition, fetch.isolation)) {
-        reject(fetch, lost_records(fetch.offset, *next), next);
-        return nullptr;
+    if (names_other_topic(fetch.known, *partition)) {
+        responder_.respond(fetch.from, fetch.correlation_id, describe_log(fetch, *partition));
+    } else if (const auto next = rewound_position(fetch.known, *partition)) {
+        reject_by_log(fetch, *partition, log_changed(fetch.offset, *next), *next);
+    } else if (const auto lost_end = partition->lost_until(fetch.offset);
+               lost_end && fetch.offset < visible_end(*partition, fetch.isolation)) {
+        reject(fetch, lost_records(fetch.offset, *lost_end), lost_end);
+    } else if (fetch.offset < partition->start || fetch.offset > partition->end) {
+        reject_by_log(fetch, *partition,
+                      {ErrorCode::offset_out_of_range,
+                       formatted("offset {} is not in the partition: it begins at {} and ends at {}",
+                                 fetch.offset.value, partition->start.value, partition->end.value)},
+                      partition->start);
+    } else {
+        return partition;
     }
-    if (fetch.offset >= partition->start && fetch.offset <= partition->end) return partition;
-    Status status{ErrorCode::offset_out_of_range,
-                  formatted("offset {} is not in the partition: it begins at {} and ends at {}", fetch.offset.value,
-                            partition->start.value, partition->end.value)};
-    if (!partition->is_replicated())
-        reject(fetch, status, partition->start);
-    else if (partition->is_leader())
-        replicas_.reject_as_leader(*partition, fetch.from, fetch.correlation_id, std::move(status), partition->start);
-    else
-        reject(fetch, leads_no_more(options_));
     return nullptr;
+}
+
+// A follower, or a leader that has been replaced, may just lack the records.
+void FetchService::reject_by_log(const PendingFetch& fetch, Partition& partition, Status status, Offset next_offset) {
+    if (!partition.is_replicated()) return reject(fetch, status, next_offset);
+    if (!partition.is_leader()) return reject(fetch, leads_no_more(options_));
+    replicas_.reject_as_leader(partition, fetch.from, fetch.correlation_id, std::move(status), next_offset);
 }
 
 bool FetchService::is_still_allowed(const PendingFetch& fetch) {
@@ -231,6 +260,8 @@ bool FetchService::respond(PendingFetch& fetch, const Partition& partition, Pres
         return true;
     }
     FetchResponse response = describe_log(fetch, partition);
+    if (fetch.known && can_check(fetch.known, partition))
+        response.epochs = epochs_to_tell(*fetch.known, fetch.asked_offset, partition);
     if (fetch.plain) {
         if (fetch.isolation) response.next_offset = next;
         counters_.bytes += presentation.stored_bytes;
@@ -405,7 +436,7 @@ void FetchService::finish(Now /*now*/, const TimeLookup& lookup, const ReadResul
     // The record has expired during the read, and the next one that is late enough need not be at the new start.
     if (found < partition->start) return queue_read(lookup);
     responder_.respond(lookup.from, lookup.correlation_id,
-                       ListOffsetsResponse{std::min(found, listed_end(*partition, lookup.isolation))});
+                       listing_of(*partition, std::min(found, listed_end(*partition, lookup.isolation))));
 }
 
 }  // namespace sedge::node

@@ -4,6 +4,7 @@
 // Invariants:
 //  - No response holds a record at or above the high watermark. Unless the reader asks for uncommitted records, none
 //    holds an aborted record, or one at or above the last stable offset.
+//  - No response holds a record of a log that lacks what the fetch names as known.
 //  - No response holds a record that the fetch's filter, or the client's permission, leaves out.
 //  - A request that waits, for records, capacity or the disk, counts as waiting on its client's account until it ends.
 //  - A request is checked again when its read starts and when it ends, because meanwhile its topic may be deleted,
@@ -88,10 +89,12 @@ class FetchService final : public HighWatermarkListener, public TopicListener, p
         std::size_t reserved_bytes = 0;  // on the client's account
     };
 
-    // These two reject the request if they return null.
+    // These two have responded if they return null.
     Partition* find_partition(const ConnectionId& from, std::uint64_t correlation_id, std::string_view topic_name,
                               PartitionIndex index);
     Partition* check_range(const PendingFetch& fetch);
+    void reject_by_log(const PendingFetch& fetch, Partition& partition, Status status, Offset next_offset);
+    Offset end_before_wait(Now now, const Partition& partition, std::uint64_t waited_ms) const;
     // Rejects the fetch if it returns false.
     bool is_still_allowed(const PendingFetch& fetch);
     // Responds, starts a disk read, or (if `may_wait`) lets the fetch wait for records.

@@ -14,6 +14,7 @@
 #include "node/core/peer/response_queue.h"
 #include "schema/ids.h"
 #include "schema/isolation.h"
+#include "schema/request.h"
 
 namespace sedge::node {
 
@@ -37,6 +38,7 @@ struct PendingFetch {
     ResponseQueue::Place place{};
     std::shared_ptr<const RecordMatcher> filter{};  // null: all records
     std::vector<std::string> permitted{};           // FetchRequest::permitted, which is part of the filter
+    std::optional<KnownLog> known{};
 };
 
 class FetchWaiters {

@@ -4,6 +4,7 @@
 
 #include "node/core/base/errors.h"
 #include "node/core/keys/key_indexes.h"
+#include "node/core/requests/fetch/position_check.h"
 #include "node/core/requests/heartbeat_wait.h"
 #include "schema/codec/api.h"
 #include "schema/topics/partitioner.h"
@@ -111,7 +112,7 @@ RequestRouter::Route RequestRouter::route(Now now, const ConnectionId& from, con
     const auto target = route_target(request);
     if (!target) return {};
     const Topic* topic = catalogue_.find(target->topic);
-    if (topic == nullptr || (topic->is_local && !topic->is_ending)) return {};
+    if (topic == nullptr || (topic->is_local && !topic->is_ending && !topic->awaits_ends)) return {};
     if (topic->is_ending) return not_leader(node_name(options_) + " is removing an outdated topic; try again");
     const auto* produce = std::get_if<ProduceRequest>(&request);
     const PartitionIndex index = produce != nullptr ? choose_partition(from, *produce, *topic) : target->partition;
@@ -144,7 +145,8 @@ RequestRouter::Route RequestRouter::route_part(Now now, const ConnectionId& from
 
 // Only the leader can judge an offset outside this log, because the records may just not have arrived here yet.
 bool RequestRouter::may_serve_as_follower(Now now, const FetchRequest& request, const Partition& partition) const {
-    if (!request.any_replica || request.offset < partition.start) return false;
+    if (!request.any_replica || request.offset < partition.start || rewound_position(request.known, partition))
+        return false;
     if (directory_.follows_closely(now, partition)) return request.offset <= partition.end;
     // Without its leader, a replica serves what it knows to be committed, and lets no reader wait for more.
     return request.offset < partition.high_watermark && directory_.has_lost_leader(now, partition);

@@ -464,7 +464,9 @@ void ProduceService::acknowledge(const Call& call, const Topic& topic, Partition
     if (call.request.acks == Acks::none) return;
     // The copies that are sure to survive a power cut once this node's write is stored.
     const std::uint32_t durable_copies = topic.description.config.sync ? 1 : 0;
-    const ProduceResponse response{partition.id.partition, base, durable_copies, 1, is_duplicate, append_time_ms};
+    ProduceResponse response{partition.id.partition, base, durable_copies, 1, is_duplicate, append_time_ms};
+    if (call.request.is_put)
+        response.epoch = is_duplicate ? partition.position_at(end).last_epoch : appender_.append_epoch(partition);
     const bool may_merge = call.request.merge_answers && !is_duplicate && append_time_ms == 0;
     if (partition.is_replicated())
         replicas_.acknowledge(call.now, partition, call.from, call.correlation_id, call.request.acks, end, response,

@@ -68,7 +68,8 @@ void WriteFences::on_seal(Now now, const ConnectionId& from, std::uint64_t corre
         if (status.ok() && partition->high_watermark < end)
             status = {ErrorCode::not_leader, "the partition's last records are not committed yet; try again"};
         if (!status.ok()) return responder_.reject(from, correlation_id, std::move(status));
-        responder_.respond(from, correlation_id, ListOffsetsResponse{partition->high_watermark});
+        const auto [offset, last_epoch] = partition->position_at(partition->high_watermark);
+        responder_.respond(from, correlation_id, ListOffsetsResponse{offset, last_epoch});
     };
     if (!partition->is_replicated()) return serve();
     replicas_.read_as_leader(now, *partition, {from, correlation_id, std::move(serve)});

@@ -20,7 +20,7 @@ constexpr std::uint64_t kMaxHoleOffsets = INT32_MAX;
 
 bool is_echo(const RecordView& record, std::string_view own_mesh) {
     return std::ranges::any_of(record.headers, [own_mesh](const RecordHeader& each) {
-        return (each.name == kafka::kOriginHeader || each.name == kViaHeader) &&
+        return (each.name == kOriginHeader || each.name == kViaHeader) &&
                as_text(each.value).find(own_mesh) != std::string_view::npos;
     });
 }

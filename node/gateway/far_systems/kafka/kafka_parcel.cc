@@ -51,9 +51,9 @@ KafkaParcel make_parcel(std::shared_ptr<FarPiece> piece, const ParcelRules& rule
         const PartitionIndex partition = is_by_key
                                              ? partition_of_key(*record.key, rules.target_partitions)
                                              : PartitionIndex{source.step.partition.value % rules.target_partitions};
-        const bool has_origin = std::ranges::count(record.headers, kafka::kOriginHeader, &RecordHeader::name) != 0;
+        const bool has_origin = std::ranges::count(record.headers, kOriginHeader, &RecordHeader::name) != 0;
         const std::string origin = has_origin ? "" : to_string(origins->at(offset));
-        if (!has_origin) record.headers.push_back({kafka::kOriginHeader, as_bytes(origin)});
+        if (!has_origin) record.headers.push_back({kOriginHeader, as_bytes(origin)});
         if (has_origin || !via.empty())
             record.headers.push_back({kViaHeader, as_bytes(has_origin ? via_of_pulled : via)});
         TargetBatch& batch = open[partition];

@@ -12,9 +12,6 @@
 
 namespace sedge::gateway::link {
 
-// The meshes that a record has left after its origin. With the origin's header it lets a pull tell an echo.
-inline constexpr std::string_view kViaHeader = "sedge.via";
-
 // A batch without its producer.
 struct TargetBatch {
     PartitionIndex partition{};

@@ -20,9 +20,6 @@ inline constexpr std::size_t kKafkaHeaderBytes = 61;
 // By so much a native batch is larger than the Kafka batch with the same records.
 inline constexpr std::size_t kHeaderGrowthBytes = kVersion2HeaderBytes - kKafkaHeaderBytes;
 
-// Tells a Kafka reader where a copied record was first stored.
-inline constexpr std::string_view kOriginHeader = "sedge.origin";
-
 // Kafka's "no producer" is -1, and its 0 is an id.
 ProducerId to_native_producer(std::int64_t id);
 std::int64_t to_kafka_producer(ProducerId id);

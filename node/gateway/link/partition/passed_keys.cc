@@ -29,6 +29,12 @@ KeyFilters common_filters(const KeyFilters& wanted, const KeyFilters& permitted)
 
 }  // namespace
 
+bool are_covered_by(const KeyFilters& wide, const KeyFilters& narrow) {
+    return wide.empty() || (!narrow.empty() && std::ranges::all_of(narrow, [&](const std::string& each) {
+               return is_covered_by(wide, each);
+           }));
+}
+
 std::uint32_t filters_tag_of(std::vector<std::string> filters) {
     std::ranges::sort(filters);
     return filters.empty() ? 0 : crc32c(as_bytes(joined_filters(filters))) | 1U;

@@ -47,8 +47,32 @@ void ReceiverHistory::keep_own(const LinkRoute& route, const TopicId& source, co
     std::erase_if(response_.cursors, [&](const CursorHistory& each) {
         if (!each.is_partial) return false;
         const bool is_of_clone = mark_of(each, source, {}).has_value() && each.mesh_id != route.source.mesh_id;
-        return mark_of(each, source, ancestors) == (route.is_pull() ? kPushMark : kPullMark) ||
+        const std::uint32_t mark = mark_of(each, source, ancestors).value_or(0);
+        return (mark != 0 && (mark == kPushMark) == route.is_pull()) ||
                (is_of_clone && each.filters_tag != filters_tag_of(route.link.keys));
+    });
+}
+
+Offset ReceiverHistory::prefer_mark(std::string_view mesh_id, const TopicId& source, std::uint32_t mark) {
+    const auto is_own = [&](const CursorHistory& each) {
+        const std::optional<std::uint32_t> its = mark_of(each, source, {});
+        return each.mesh_id == mesh_id && (its == mark || (its == 0U && mark == kPullMark));
+    };
+    if (std::ranges::none_of(response_.cursors, is_own)) return {};
+    Offset furthest;
+    std::erase_if(response_.cursors, [&](const CursorHistory& each) {
+        const std::uint32_t its = mark_of(each, source, {}).value_or(0);
+        if (its == 0 || its == mark) return false;
+        furthest = std::max(furthest, each.cursor.next);
+        return true;
+    });
+    return furthest;
+}
+
+bool ReceiverHistory::has_other_marks(const TopicId& source, std::uint32_t mark) const {
+    return std::ranges::any_of(response_.cursors, [&](const CursorHistory& each) {
+        const std::uint32_t its = mark_of(each, source, {}).value_or(0);
+        return its != 0 && its != mark;
     });
 }
 

@@ -29,6 +29,11 @@ class ReceiverHistory {
     // Forgets the partial cursors that may have passed records which the link wants: those of the other direction, and
     // those of a clone with other filters.
     void keep_own(const LinkRoute& route, const TopicId& source, const TopicAncestors& ancestors);
+    // If the source has a cursor with this mark, forgets its partial cursors with other marks. One without a mark
+    // stands for kPullMark.
+    // Returns the furthest end of those.
+    Offset prefer_mark(std::string_view mesh_id, const TopicId& source, std::uint32_t mark);
+    bool has_other_marks(const TopicId& source, std::uint32_t mark) const;
     // True if the link goes on behind records of these topics that have not arrived.
     bool has_passed_records(const TopicId& source, const TopicAncestors& ancestors) const;
 

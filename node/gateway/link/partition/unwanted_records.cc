@@ -4,7 +4,9 @@
 
 #include "schema/batch/received_lines.h"
 #include "schema/keys/write_rank.h"
+#include "schema/util/join.h"
 #include "schema/util/owner_hash.h"
+#include "schema/util/quantity.h"
 
 namespace sedge::gateway::link {
 namespace {
@@ -26,6 +28,18 @@ std::uint64_t count_inherited(const CopiedRange& records, const TopicAncestor& a
     if (found == epochs.end()) return 0;
     const bool is_among_oldest = found == epochs.begin() && (records.epoch < found->epoch || found->epoch == Epoch{});
     return is_among_oldest || records.epoch == found->epoch ? found->end - records.first : 0;
+}
+
+// `origin` is "MESH/TOPIC/PARTITION/OFFSET".
+bool is_former_push(const RecordView& record, const TopicPair& pair, const TopicAncestor& ancestor) {
+    return std::ranges::any_of(record.headers, [&](const RecordHeader& header) {
+        if (header.name == kViaHeader) return as_text(header.value).contains(ancestor.mesh_id);
+        const auto origin =
+            header.name == kOriginHeader ? split_at('/', as_text(header.value)) : std::vector<std::string_view>();
+        if (origin.size() != 4 || origin[0] != ancestor.mesh_id) return false;
+        const PartitionIndex partition{static_cast<std::uint32_t>(parse_whole_number(origin[2]).value_or(0))};
+        return origin[1] != pair.target || parse_whole_number(origin[3]) < ancestor.end_of(partition).end.value;
+    });
 }
 
 // A restored target is another mesh than the one that it replaces, but has that one's records. The number of the
@@ -79,6 +93,17 @@ PieceVerdict judge_piece(const BatchPiece& piece, const TopicPair& pair, const R
             return is_left_to_origin(piece, pair, each);
         });
     return {count < piece.header.count ? base + count : piece.next, unwanted == 0, is_judged_by_timestamp};
+}
+
+void leave_out_former_pushes(const BatchPiece& piece, const TopicPair& pair, PieceVerdict& verdict) {
+    if (pair.target_ancestors.empty() || !verdict.is_wanted) return;
+    (void)for_each_record(assemble_batch(piece.header, {}, piece.body), [&](Offset offset, const RecordView& record) {
+        const bool is_wanted = std::ranges::none_of(
+            pair.target_ancestors, [&](const TopicAncestor& each) { return is_former_push(record, pair, each); });
+        if (offset == piece.header.base_offset) verdict.is_wanted = is_wanted;
+        if (is_wanted != verdict.is_wanted) verdict.until = std::min(verdict.until, offset);
+        return offset < verdict.until;
+    });
 }
 
 bool begins_with_returned_write(const BatchPiece& piece, const TopicPair& pair) {

@@ -21,6 +21,10 @@ struct PieceVerdict {
 PieceVerdict judge_piece(const BatchPiece& piece, const TopicPair& pair, const ReceiverHistory& history,
                          std::uint64_t source, const CopiedRange& inherited, Offset floor);
 
+// Narrows the verdict on a piece from Kafka, where only headers tell that a mesh which the target was restored from has
+// pushed a record. What the backup lacks of those comes back.
+void leave_out_former_pushes(const BatchPiece& piece, const TopicPair& pair, PieceVerdict& verdict);
+
 // The piece's lines under the name that the receiver knows. A restored topic keeps it, and a sibling has another.
 std::optional<ShippedLines> lines_of(const BatchPiece& piece, const TopicPair& pair, std::string_view source_mesh);
 // Where the piece's leading records end that `sedge ship` has repeated, and that the receiver has.

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "node/gateway/mqtt/base/record_chunk.h"
 #include "node/gateway/session/fetching.h"
 
 namespace sedge::gateway::mqtt {
@@ -16,54 +15,21 @@ std::shared_ptr<const HistoryCheck> LogHistory::check(std::uint64_t offset, std:
 }
 
 void LogHistory::poll() {
-    while (running_ ? running_->search.is_done() : !waiting_.empty()) {
-        if (running_) {
-            *running_->round.check = {true, running_->search.shared_end().value};
-            for (const TaskNumber waiter : running_->round.waiters) context_.tasks.wake(waiter);
-            running_.reset();
-            continue;
-        }
+    if (!running_ && !waiting_.empty()) {
         auto next = waiting_.extract(waiting_.begin());
-        const DivergenceSearch search({Offset{next.mapped().offset}, Epoch{next.key()}}, Offset{});
-        running_ = std::make_unique<Running>(Running{std::move(next.mapped()), search});
+        fetcher_.start_at(LogPosition::at_most({Offset{next.mapped().offset}, Epoch{next.key()}}));
+        running_ = std::move(next.mapped());
     }
-    if (!running_ || call_.is_pending() || !context_.is_due(retry_.due_ms())) return;
-    Running& running = *running_;
-    if (running.needs_end) {
-        return call_.start(topic_.end_request(partition_, Isolation::uncommitted),
-                           [this, &running](const Reply& reply) { on_end(running, reply); });
-    }
-    call_.start(probe_of(topic_.name(), PartitionIndex{partition_}, running.search.probe()),
-                [this, &running](const Reply& reply) { on_probe(running, reply); });
+    if (!running_ || fetcher_.is_pending() || !context_.is_due(fetcher_.retry().due_ms())) return;
+    fetcher_.fetch(probe_of(topic_.name(), partition_, {}), [this](const FetchEvent& event) { on_checked(event); });
 }
 
-// A replaced leader may answer a fetch with nothing. Only list_offsets proves where the log ends.
-void LogHistory::on_probe(Running& running, const Reply& reply) {
-    const ErrorResponse* error = reply.error();
-    if (const std::optional<BatchHeader> batch = first_batch_of(reply)) {
-        retry_.on_success();
-        running.search.on_batch(*batch);
-    } else if (error == nullptr) {
-        running.needs_end = true;
-    } else if (end_of_gap(error->status.code, error->next_offset, running.search.probe())) {
-        running.search.on_unreadable();
-    } else {
-        running.needs_end = error->status.code == ErrorCode::offset_out_of_range;
-        if (!running.needs_end) on_failure(error->status);
-    }
-}
-
-void LogHistory::on_end(Running& running, const Reply& reply) {
-    if (const ErrorResponse* error = reply.error()) return on_failure(error->status);
-    running.needs_end = false;
-    const Offset end = std::get<ListOffsetsResponse>(reply.body).offset;
-    if (running.search.probe() < end) return on_failure({ErrorCode::not_leader, "its leader is catching up"});
-    while (!running.search.is_done() && running.search.probe() >= end) running.search.on_beyond_end();
-}
-
-void LogHistory::on_failure(const Status& status) {
-    topic_.on_error(status.code);
-    context_.on_failure(retry_, "read the topic '" + topic_.name() + "'", status);
+void LogHistory::on_checked(const FetchEvent& event) {
+    if (event.has_failed()) return topic_.on_read_failure(fetcher_.retry(), event.status);
+    if (event.step == FetchEvent::Step::again) return;
+    const Round round = *std::exchange(running_, std::nullopt);
+    *round.check = {true, std::min(event.from, event.to).value};
+    for (const TaskNumber waiter : round.waiters) context_.tasks.wake(waiter);
 }
 
 }  // namespace sedge::gateway::mqtt

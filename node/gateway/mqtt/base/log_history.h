@@ -1,4 +1,4 @@
-// Finds out how much of a partition's log is still what a reader has seen. Pure.
+// Has the leader check the stored positions of many readers in one partition, with few requests. Pure.
 //
 // A log that has lost its end, as after `topic recover`, gives the same offsets to new records. Those have a higher
 // leader epoch than any that the reader has seen.
@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "node/gateway/mqtt/base/mesh_view.h"
-#include "node/gateway/session/divergence_search.h"
+#include "node/gateway/session/partition_fetcher.h"
 
 namespace sedge::gateway::mqtt {
 
@@ -24,13 +24,11 @@ struct HistoryCheck {
 class LogHistory {
   public:
     LogHistory(EngineContext& context, MappedTopic& topic, std::uint32_t partition)
-        : context_(context), topic_(topic), partition_(partition), call_(context.channel) {}
+        : context_(context), topic_(topic), partition_{partition}, fetcher_(context.channel) {}
 
     // The reader has seen the log up to `offset`, and no epoch above `epoch`. Wakes `waiter` when the check is done.
     // Concurrent callers share the requests.
     std::shared_ptr<const HistoryCheck> check(std::uint64_t offset, std::uint32_t epoch, TaskNumber waiter);
-    // Repeats the pending request.
-    void ask_again() { call_.cancel(); }
     void poll();
 
   private:
@@ -39,23 +37,14 @@ class LogHistory {
         std::uint64_t offset = 0;
         std::vector<TaskNumber> waiters{};
     };
-    struct Running {
-        Round round;
-        DivergenceSearch search;
-        bool needs_end = false;
-    };
-
-    void on_probe(Running& running, const Reply& reply);
-    void on_end(Running& running, const Reply& reply);
-    void on_failure(const Status& status);
+    void on_checked(const FetchEvent& event);
 
     EngineContext& context_;
     MappedTopic& topic_;
-    const std::uint32_t partition_;
-    RequestChannel::Call call_;
-    Retry retry_;
+    const PartitionIndex partition_;
+    PartitionFetcher fetcher_;
     std::map<std::uint32_t, Round> waiting_;  // by epoch
-    std::unique_ptr<Running> running_;
+    std::optional<Round> running_;
 };
 
 }  // namespace sedge::gateway::mqtt

@@ -112,6 +112,11 @@ bool MappedTopic::is_before(const std::vector<TopicOffsets>& list, std::uint32_t
     return offset < end_in(list, partition) && epoch <= last_epoch_in(list, name_, tag_, partition);
 }
 
+void MappedTopic::on_read_failure(const Retry& retry, const Status& status) {
+    on_error(status.code);
+    context_.report_if_lasting(retry, "read the topic '" + name() + "'", status);
+}
+
 ListOffsetsRequest MappedTopic::end_request(std::uint32_t partition, Isolation isolation) const {
     return {name_, PartitionIndex{partition}, ListOffsetsRequest::At::end, 0, false, isolation};
 }

@@ -97,6 +97,8 @@ class MappedTopic {
     bool is_before(const std::vector<TopicOffsets>& list, std::uint32_t partition, std::uint64_t offset,
                    std::uint32_t epoch) const;
     ListOffsetsRequest end_request(std::uint32_t partition, Isolation isolation) const;
+    // `retry` has noted the failure. Reports it if it lasts.
+    void on_read_failure(const Retry& retry, const Status& status);
 
     // The highest timestamp of the messages of QoS 0 that this node's subscribers have been offered.
     std::uint64_t offered_until_ms() const { return offered_until_ms_; }
@@ -189,7 +191,6 @@ class MeshView {
     const Routes::Names& possible_writers() const { return possible_writers_; }
     // It has left the mesh or was removed from it, or runs without an MQTT port.
     bool has_stopped_serving(std::string_view node) const { return stopped_.contains(node) || removed_.contains(node); }
-    bool has_living_peers() const { return living_.size() > 1; }
     // A node that is taken for dead may be at work all the same.
     bool is_only_member() const { return members_.size() == 1; }
 

@@ -1,6 +1,7 @@
 #include "node/gateway/mqtt/base/record_chunk.h"
 
 #include <algorithm>
+#include <cassert>
 #include <cstring>
 #include <utility>
 
@@ -23,29 +24,18 @@ std::uint64_t hash_of_partition(RecordOrigin origin) {
 
 }  // namespace
 
-std::optional<BatchHeader> first_batch_of(const Reply& reply) {
-    BatchCursor batches(reply.frames);
-    return reply.error() == nullptr && batches.next() ? std::optional(batches.header()) : std::nullopt;
+FetchRequest RecordChunk::request(std::string_view topic, PartitionIndex partition, std::uint32_t max_wait_ms) {
+    return fetch_of(topic, partition, {}, kChunkFetchBytes, max_wait_ms);
 }
 
-FetchRequest RecordChunk::request(std::string_view topic, std::uint32_t partition, std::uint64_t from,
-                                  std::uint32_t max_wait_ms) {
-    return fetch_of(topic, PartitionIndex{partition}, Offset{from}, kChunkFetchBytes, max_wait_ms);
-}
-
-Result<RecordChunk> RecordChunk::decode(const Reply& reply, std::uint64_t from, std::string_view needed_text) {
-    RecordChunk chunk(from, from);
-    if (const ErrorResponse* error = reply.error()) {
-        const auto end = end_of_gap(error->status.code, error->next_offset, Offset{from});
-        if (!end) return error->status;
-        chunk.end_ = end->value;
-        chunk.is_gap_ = true;
+RecordChunk::RecordChunk(FetchEvent& event, std::string_view needed_text)
+    : begin_(event.from.value), end_(event.to.value), is_gap_(event.step == FetchEvent::Step::gap) {
+    assert(event.to >= event.from);
+    for (FetchedBatch& batch : event.batches) {
+        if (is_full()) break;
+        add_batch(batch.header, batch.bytes.view(), needed_text);
+        memory_.push_back(std::move(batch.bytes));
     }
-    chunk.memory_ = reply.frames;
-    BatchCursor batches(reply.frames);
-    while (!chunk.is_full() && batches.next()) chunk.add_batch(batches.header(), batches.bytes(), needed_text);
-    if (!batches.status().ok()) return batches.status();
-    return chunk;
 }
 
 bool RecordChunk::is_full() const {
@@ -55,7 +45,6 @@ bool RecordChunk::is_full() const {
 // A client can store a batch whose body is malformed. Subscribers get the records before the flaw.
 void RecordChunk::add_batch(const BatchHeader& header, ByteView batch, std::string_view needed_text) {
     std::uint64_t end = header.end_offset().value;
-    if (first_epoch_ == 0) first_epoch_ = header.epoch.value;
     last_epoch_ = std::max(last_epoch_, header.epoch.value);
     Buffer scratch;
     const auto body = batch_body(header, batch, scratch);
@@ -80,7 +69,8 @@ void RecordChunk::add_batch(const BatchHeader& header, ByteView batch, std::stri
             return false;
         }
         view_bytes += sizeof(ChunkRecord) + sizeof(std::string_view) + record.headers.size() * sizeof(RecordHeader);
-        records_.push_back({offset.value, header.epoch.value, MqttMessage(record), is_copy, owner, origin});
+        records_.push_back({offset.value, header.epoch.value, MqttMessage(record), is_copy, owner, origin,
+                            extension.ok() && extension->is_repeated});
         if (records_.back().message.is_late) records_.pop_back();
         return true;
     };

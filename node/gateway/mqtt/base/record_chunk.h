@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "node/gateway/mqtt/base/message.h"
-#include "node/gateway/session/request_channel.h"
+#include "node/gateway/session/partition_fetcher.h"
 
 namespace sedge::gateway::mqtt {
 
@@ -23,10 +23,8 @@ struct ChunkRecord {
     bool is_copy = false;      // a link has brought it
     std::uint64_t owner = 0;   // see BatchExtension::owner
     std::uint64_t origin = 0;  // of a copy: a hash of the partition that had it first
+    bool is_repeated = false;  // see BatchExtension
 };
-
-// Of a fetch's response; nothing if it has none.
-std::optional<BatchHeader> first_batch_of(const Reply& reply);
 
 // Holds all committed records from begin() up to end(), and the memory to which they refer.
 class RecordChunk {
@@ -36,20 +34,19 @@ class RecordChunk {
     RecordChunk(RecordChunk&&) noexcept = default;
     RecordChunk& operator=(RecordChunk&&) noexcept = default;
 
-    // The request whose response decode() reads.
-    static FetchRequest request(std::string_view topic, std::uint32_t partition, std::uint64_t from,
-                                std::uint32_t max_wait_ms);
-    // It leaves out the rest of a response that expands to too many records or bytes. Records that are gone make a
-    // chunk for which is_gap() holds. With `needed_text` it leaves out the records of batches that do not contain that.
-    static Result<RecordChunk> decode(const Reply& reply, std::uint64_t from, std::string_view needed_text = {});
+    // For a PartitionFetcher.
+    static FetchRequest request(std::string_view topic, PartitionIndex partition, std::uint32_t max_wait_ms);
+    // Of a gap or of records. It leaves out the rest of a response that expands to too many records or bytes. With
+    // `needed_text` it leaves out the records of batches that do not contain that.
+    explicit RecordChunk(FetchEvent& event, std::string_view needed_text = {});
 
     std::uint64_t begin() const { return begin_; }
     std::uint64_t end() const { return end_; }
     bool is_gap() const { return is_gap_; }
     // Some offset has no record, as after compaction or a transaction.
     bool has_holes() const { return records_.size() + left_out_ < end_ - begin_; }
-    // Of its first and its last batch; 0 if it has none.
-    std::uint32_t first_epoch() const { return first_epoch_; }
+    ReadPosition end_position() const { return {Offset{end_}, Epoch{last_epoch_}}; }
+    // Of its last batch; 0 if it has none.
     std::uint32_t last_epoch() const { return last_epoch_; }
     std::size_t size_bytes() const { return bytes_; }
     // Those at `offset` and behind it.
@@ -68,6 +65,9 @@ class RecordChunk {
         }
         return std::erase_if(records_, [](const ChunkRecord& each) { return each.message.topic.empty(); });
     }
+    void drop_repeated() {
+        std::erase_if(records_, [](const ChunkRecord& each) { return each.is_repeated; });
+    }
     // False only if no record's topic matches the filter. Many sessions pass over the same chunk, so it is indexed.
     bool may_match(std::string_view filter) const;
 
@@ -77,7 +77,7 @@ class RecordChunk {
 
     std::uint64_t begin_;
     std::uint64_t end_;
-    std::uint32_t first_epoch_ = 0, last_epoch_ = 0;
+    std::uint32_t last_epoch_ = 0;
     std::uint64_t left_out_ = 0;
     bool is_gap_ = false;
     std::size_t bytes_ = sizeof(RecordChunk);

@@ -17,7 +17,7 @@ SubscriptionStart::Outcome SubscriptionStart::advance(const std::vector<std::str
     // A reader begins a later topic at that topic's seam, which must not be older than the subscription.
     const bool knows_seams = services.feeds.has_read_seams(sync_);
     const Outcome found = knows_seams || services.context.now_ms() >= deadline_ms_ ? Outcome::found : Outcome::pending;
-    if (!retaining.empty()) need_copies();
+    if (!retaining.empty()) core_.services.retained.need();  // a late subscription gets the copies that the node has
     std::vector<TopicFeed*> feeds;
     for (const std::string_view filter : filters) services.feeds.add_feeds_of(filter, feeds);
     if (!services.layout.is_ready() || !has_ends(feeds) || !ends_ || !services.feeds.knows_seams()) return open;
@@ -33,14 +33,6 @@ SubscriptionStart::Outcome SubscriptionStart::advance(const std::vector<std::str
     // The records behind an unread seam would follow a retained message that is newer than they are. Such a
     // seam may be stored until the cut has its ends.
     return !cut_ || (cut_->has_ends(core_.task) && services.feeds.has_read_seams(cut_sync_)) ? found : open;
-}
-
-// A late subscription gets the copies that the node has. Their tail may still wait for a lost fetch, which a sync
-// repeats.
-void SubscriptionStart::need_copies() {
-    RetainedStore& retained = core_.services.retained;
-    if (retained.need() && !retained.tail().in_touch_since_ms() && !std::exchange(has_asked_for_copies_, true))
-        retained.tail().request_sync();
 }
 
 bool SubscriptionStart::has_ends(const std::vector<TopicFeed*>& feeds) {

@@ -30,7 +30,6 @@ class SubscriptionStart {
     const std::shared_ptr<RetainedCut>& cut() const { return cut_; }
 
   private:
-    void need_copies();
     bool has_ends(const std::vector<TopicFeed*>& feeds);
     bool may_have_retained(std::string_view filter) const;
 
@@ -41,7 +40,7 @@ class SubscriptionStart {
     std::optional<LogTail::SyncTicket> sync_, cut_sync_;
     std::optional<EndsQuery> ends_;
     std::shared_ptr<RetainedCut> cut_;
-    bool has_matches_ = false, has_asked_for_copies_ = false;
+    bool has_matches_ = false;
 };
 
 }  // namespace sedge::gateway::mqtt

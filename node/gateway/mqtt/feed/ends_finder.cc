@@ -2,9 +2,6 @@
 
 #include <utility>
 
-#include "node/gateway/mqtt/base/record_chunk.h"
-#include "node/gateway/session/fetching.h"
-
 namespace sedge::gateway::mqtt {
 namespace {
 
@@ -64,33 +61,13 @@ void EndsFinder::ask(std::uint32_t partition) {
             return context_.on_failure(asker.retry, "read the topic '" + topic_.name() + "'", error->status);
         }
         asker.retry.on_success();
-        const Offset end = std::get<ListOffsetsResponse>(reply.body).offset;
+        const auto [end, last_epoch] = std::get<ListOffsetsResponse>(reply.body);
         const Offset restored = restored_end(topic_.ancestors(), PartitionIndex{partition});
-        if (known_epoch_ && end > restored) return find_epoch(partition, end.value);
+        if (isolation_ == Isolation::committed && end > restored) ends->epochs[partition] = last_epoch.value;
         ends->offsets[partition] = std::max(end, restored).value;
     };
     asker.call.start(topic_.end_request(partition, isolation_), on_reply, {},
                      isolation_ == Isolation::uncommitted ? context_.seal() : RequestStamp());
-}
-
-void EndsFinder::find_epoch(std::uint32_t partition, std::uint64_t end) {
-    const std::shared_ptr<FeedEnds> ends = running_->ends;
-    ends->epochs[partition] = known_epoch_(partition, end);
-    if (ends->epochs[partition] != 0) {
-        ends->offsets[partition] = end;
-        return;
-    }
-    const Offset last{end - 1};
-    const auto on_reply = [this, partition, last, ends](const Reply& reply) {
-        const std::optional<BatchHeader> batch = first_batch_of(reply);
-        const ErrorResponse* error = reply.error();
-        if (!batch && (error == nullptr || !end_of_gap(error->status.code, error->next_offset, last)))
-            return context_.on_failure(askers_[partition].retry, "read the topic '" + topic_.name() + "'",
-                                       reply.status());
-        ends->epochs[partition] = batch ? batch->epoch.value : 0;
-        ends->offsets[partition] = last.value + 1;
-    };
-    askers_[partition].call.start(probe_of(topic_.name(), PartitionIndex{partition}, last), on_reply);
 }
 
 }  // namespace sedge::gateway::mqtt

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <cstdint>
 #include <deque>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -28,12 +27,9 @@ struct FeedEnds {
 
 class EndsFinder {
   public:
-    // The epoch of the last record before an offset of a partition, if the caller knows it; otherwise 0.
-    using KnownEpoch = std::function<std::uint32_t(std::uint32_t partition, std::uint64_t end)>;
-
-    // Without `known_epoch` it finds no epochs.
-    EndsFinder(EngineContext& context, MappedTopic& topic, Isolation isolation, KnownEpoch known_epoch)
-        : context_(context), topic_(topic), isolation_(isolation), known_epoch_(std::move(known_epoch)) {}
+    // It finds the epochs only of stable ends.
+    EndsFinder(EngineContext& context, MappedTopic& topic, Isolation isolation)
+        : context_(context), topic_(topic), isolation_(isolation) {}
 
     // Wakes `waiter` when they are done, which takes at most a few seconds.
     std::shared_ptr<const FeedEnds> request(TaskNumber waiter);
@@ -56,12 +52,10 @@ class EndsFinder {
 
     bool finish_round();
     void ask(std::uint32_t partition);
-    void find_epoch(std::uint32_t partition, std::uint64_t end);
 
     EngineContext& context_;
     MappedTopic& topic_;
     const Isolation isolation_;
-    const KnownEpoch known_epoch_;
     std::deque<Asker> askers_;  // by partition
     std::unique_ptr<Round> running_;
     std::unique_ptr<Round> next_;

@@ -23,13 +23,8 @@ TopicFeed::TopicFeed(EngineContext& context, MeshView& mesh, RecordNames& names,
       cache_(cache),
       on_live_(std::move(on_live)),
       on_rewound_(std::move(on_rewound)),
-      stable_ends_(context, topic, Isolation::committed,
-                   [this](std::uint32_t partition, std::uint64_t end) {
-                       const bool is_live =
-                           readers_ > 0 && partition < partitions() && !partitions_[partition].live_check;
-                       return is_live && end <= live_position(partition) ? epoch(partition) : 0;
-                   }),
-      all_ends_(context, topic, Isolation::uncommitted, nullptr) {}
+      stable_ends_(context, topic, Isolation::committed),
+      all_ends_(context, topic, Isolation::uncommitted) {}
 
 bool TopicFeed::need() {
     fit_layout();
@@ -49,7 +44,7 @@ void TopicFeed::fit_layout() {
     }
     while (partitions_.size() < topic_.partitions()) {
         Partition& added = partitions_.emplace_back(context_, topic_, partitions(), cache_.new_log());
-        added.live_position = own_start(added.index);
+        start_live(added, own_start(added.index), 0);
     }
 }
 
@@ -84,15 +79,20 @@ bool TopicFeed::still_has(std::uint64_t tag, std::uint32_t partition, std::uint6
     return sedge::mqtt::has_inherited(ancestors_, tag, partition, offset).value_or(tag == tag_);
 }
 
+void TopicFeed::start_live(Partition& partition, std::uint64_t offset, std::uint32_t epoch) {
+    partition.live_position = offset;
+    partition.epoch = epoch;
+    partition.live.start_at(LogPosition::at_most({Offset{offset}, Epoch{epoch}}));
+}
+
 void TopicFeed::add_reader(const TopicOffsets& starts) {
     if (readers_++ > 0) return;
     has_synced_ = false;
     for (Partition& partition : partitions_) {
         const std::uint32_t index = partition.index;
-        partition.live_position = index < starts.offsets.size() ? starts.offsets[index] : own_start(index);
         if (partition.epoch != starts.epoch_of(index)) partition.log = cache_.new_log();
-        partition.epoch = starts.epoch_of(index);
-        partition.live_check.reset();
+        start_live(partition, index < starts.offsets.size() ? starts.offsets[index] : own_start(index),
+                   starts.epoch_of(index));
     }
 }
 
@@ -100,7 +100,8 @@ void TopicFeed::add_reader(const TopicOffsets& starts) {
 void TopicFeed::remove_reader() {
     if (--readers_ > 0) return;
     for (Partition& partition : partitions_) {
-        partition.live_call.cancel();
+        partition.live.cancel();
+        partition.end_call.cancel();
         partition.live_chunk.reset();
     }
 }
@@ -130,13 +131,14 @@ void TopicFeed::on_failure(Retry& retry, const Status& status) {
 
 // --- From a response to a chunk ---
 
-Result<RecordChunk> TopicFeed::decode(std::uint64_t from, const Reply& reply) {
+// The readers start again as soon as the metadata shows that the topic was recreated.
+bool TopicFeed::has_failed(PartitionFetcher& fetcher, const FetchEvent& event) {
     context_.read_clock();
-    const auto* response = std::get_if<FetchResponse>(&reply.body);
-    if (response != nullptr && tag_of(response->topic_id) != id_tag_) {
-        return Status{ErrorCode::unknown_topic, "it was deleted and created again"};
-    }
-    return RecordChunk::decode(reply, from);
+    const bool is_other = event.log != nullptr && tag_of(event.log->topic_id) != id_tag_;
+    if (is_other || event.step == FetchEvent::Step::other_topic) fetcher.forget_topic();
+    if (is_other) on_failure(fetcher.undo_success(), {ErrorCode::unknown_topic, "it was deleted and created again"});
+    if (event.has_failed()) topic_.on_read_failure(fetcher.retry(), event.status);
+    return is_other || event.has_failed();
 }
 
 // Each writer marks its first record behind a seam. The reader may have missed that one: by starting behind it, or
@@ -182,6 +184,7 @@ void TopicFeed::note_epochs(Partition& partition, const RecordChunk& chunk) {
 RecordChunk TopicFeed::release(Partition& partition, std::unique_ptr<Held> held) {
     RecordChunk chunk = std::move(held->chunk);
     note_epochs(partition, chunk);
+    chunk.drop_repeated();
     for (const ChunkRecord& record : chunk.records_from(0)) {
         if (record.message.qos == QoS::at_most_once) topic_.on_offered(record.message.record.timestamp_ms);
     }
@@ -222,7 +225,7 @@ void TopicFeed::on_resumed_at(const std::vector<TopicOffsets>& cursors, bool is_
 void TopicFeed::release_chunks(Partition& partition) {
     if (partition.live_chunk && may_release(*partition.live_chunk)) {
         const RecordChunk& chunk = cache_.add(partition.log, release(partition, std::move(partition.live_chunk)));
-        partition.epoch = std::max(partition.epoch, chunk.last_epoch());
+        if (chunk.last_epoch() != 0) partition.epoch = chunk.last_epoch();
         on_live_(*this, partition.index, chunk);
         partition.live_position = chunk.end();
         if (chunk.end() > partition.lost_from) partition.lost_from = UINT64_MAX;
@@ -238,7 +241,8 @@ void TopicFeed::release_chunks(Partition& partition) {
 
 std::uint32_t TopicFeed::request_live_end(std::uint32_t partition) {
     Partition& log = partitions_[partition];
-    log.live_call.cancel();
+    log.live.cancel();
+    log.end_call.cancel();
     return log.wanted_end = log.found_end + 1;
 }
 
@@ -248,44 +252,37 @@ std::optional<std::uint64_t> TopicFeed::live_end(std::uint32_t partition, std::u
 }
 
 void TopicFeed::poll_live(Partition& partition) {
-    if (partition.live_check && partition.live_check->is_done) on_live_checked(partition);
-    if (partition.live_check || partition.live_call.is_pending() || partition.live_chunk ||
-        !context_.is_due(partition.live_retry.due_ms()))
+    if (partition.live.is_pending() || partition.end_call.is_pending() || partition.live_chunk ||
+        !context_.is_due(partition.live.retry().due_ms()))
         return;
     if (partition.found_end < partition.wanted_end) return find_live_end(partition);
     const std::uint32_t wait_ms = context_.next_wait_ms(kLiveWaitMs, std::exchange(partition.waited_ms, 0));
-    partition.live_call.start(RecordChunk::request(name(), partition.index, partition.live_position, wait_ms),
-                              [this, &partition, wait_ms](const Reply& reply) {
-                                  if (reply.frames.empty()) partition.waited_ms = wait_ms;
-                                  on_live_reply(partition, reply);
-                              });
+    partition.live.fetch(RecordChunk::request(name(), {partition.index}, wait_ms),
+                         [this, &partition, wait_ms](FetchEvent& event) {
+                             if (event.batches.empty()) partition.waited_ms = wait_ms;
+                             on_live_fetched(partition, event);
+                         });
 }
 
 void TopicFeed::find_live_end(Partition& partition) {
     const auto on_reply = [this, &partition](const Reply& reply) {
-        if (const ErrorResponse* error = reply.error()) return on_failure(partition.live_retry, error->status);
+        if (const ErrorResponse* error = reply.error()) return on_failure(partition.live.retry(), error->status);
         partition.live_end = std::get<ListOffsetsResponse>(reply.body).offset.value;
         partition.found_end = partition.wanted_end;
     };
-    partition.live_call.start(topic_.end_request(partition.index, Isolation::uncommitted), on_reply, {},
-                              context_.seal());
+    partition.end_call.start(topic_.end_request(partition.index, Isolation::uncommitted), on_reply, {},
+                             context_.seal());
 }
 
-// A log that has lost records may have grown again before this node noticed. The chunk is fetched again after the
-// check.
-void TopicFeed::on_live_reply(Partition& partition, const Reply& reply) {
-    auto chunk = decode(partition.live_position, reply);
-    if (!chunk.ok()) {
-        if (chunk.status().code != ErrorCode::unknown_topic) check_live(partition, partition.epoch);
-        return on_failure(partition.live_retry, chunk.status());
-    }
-    partition.live_retry.on_success();
-    if (partition.epoch != 0 && chunk->first_epoch() > partition.epoch)
-        return check_live(partition, chunk->first_epoch());
-    if (chunk->end() > partition.live_position) {
-        partition.live_chunk = hold(std::move(*chunk));
-    } else if (const auto* response = std::get_if<FetchResponse>(&reply.body)) {
-        check_seams(partition, std::max(response->end.value, chunk->end()));
+void TopicFeed::on_live_fetched(Partition& partition, FetchEvent& event) {
+    if (has_failed(partition.live, event)) return;
+    if (event.step == FetchEvent::Step::rewound) return on_rewound(partition, event);
+    RecordChunk chunk(event);
+    partition.live.advance(chunk.end_position());
+    if (chunk.end() > partition.live_position) {
+        partition.live_chunk = hold(std::move(chunk));
+    } else if (event.log != nullptr) {
+        check_seams(partition, std::max(event.log->end.value, chunk.end()));
     }
 }
 
@@ -307,22 +304,12 @@ void TopicFeed::on_seams_checked(Partition& partition, const SeamCheck& check) {
     partition.seam_check.reset();
 }
 
-// Without an epoch, the check finds only where the log ends.
-void TopicFeed::check_live(Partition& partition, std::uint32_t next_epoch) {
-    const std::uint32_t epoch = partition.epoch != 0 ? partition.epoch : UINT32_MAX;
-    partition.live_check = partition.history.check(partition.live_position, epoch, 0);
-    partition.next_epoch = next_epoch;
-}
-
-// The log was truncated, or the topic recreated. In the second case the readers start again at offset 0 as soon as a
-// fetch or the metadata shows the new id.
-void TopicFeed::on_live_checked(Partition& partition) {
-    const std::uint64_t end = std::max(partition.live_check->shared_end, own_start(partition.index));
-    partition.live_check.reset();
-    if (end >= partition.live_position) {
-        partition.epoch = partition.next_epoch;
-        return;
-    }
+// A restore may still be filling the log below its own start.
+void TopicFeed::on_rewound(Partition& partition, const FetchEvent& event) {
+    const std::uint64_t end = std::max(event.to.value, own_start(partition.index));
+    if (end > event.to.value) partition.live.start_at(LogPosition::at_most({Offset{end}}));
+    if (end >= partition.live_position)
+        return on_failure(partition.live.undo_success(), {ErrorCode::offset_out_of_range, event.status.message});
     partition.live_position = end;
     partition.log = cache_.new_log();
     partition.loaded_chunk.reset();
@@ -346,7 +333,7 @@ bool TopicFeed::has_lost(std::uint32_t partition, std::uint64_t offset) const {
 // Every other load is for the lowest offset. Those readers catch up with the ones ahead, and share their loads from
 // there on. The other loads go round, so that no reader starves.
 void TopicFeed::poll_load(Partition& partition) {
-    if (partition.load_call.is_pending() || partition.loaded_chunk || !context_.is_due(partition.load_retry.due_ms()))
+    if (partition.load.is_pending() || partition.loaded_chunk || !context_.is_due(partition.load.retry().due_ms()))
         return;
     std::uint64_t from = partition.wanted.begin()->first;
     partition.loads_lowest = !partition.loads_lowest;
@@ -355,29 +342,28 @@ void TopicFeed::poll_load(Partition& partition) {
         if (next != partition.wanted.end()) from = next->first;
         partition.last_loaded = from;
     }
-    partition.load_call.start(RecordChunk::request(name(), partition.index, from, 0),
-                              [this, &partition, from](const Reply& reply) { on_loaded(partition, from, reply); });
+    partition.load.start_at(LogPosition({Offset{from}}));
+    partition.load.fetch(RecordChunk::request(name(), {partition.index}, 0),
+                         [this, &partition](FetchEvent& event) { on_loaded(partition, event); });
 }
 
-void TopicFeed::on_loaded(Partition& partition, std::uint64_t from, const Reply& reply) {
-    auto chunk = decode(from, reply);
-    if (!chunk.ok() || chunk->end() == from) {
-        const auto* response = std::get_if<FetchResponse>(&reply.body);
-        const bool is_gone = chunk.ok() ? !topic_.is_replicated() && response->end.value <= from
-                                        : chunk.status().code == ErrorCode::offset_out_of_range;
-        if (is_gone) partition.lost_from = from;
-        // A replaced leader may answer with nothing too, so the log's end must be proven.
-        if (!is_gone && chunk.ok() && !partition.load_check) {
-            partition.doubted = from;
-            partition.load_check = partition.history.check(from + 1, UINT32_MAX, 0);
-        }
-        wake_wanted(partition, from, from + 1);  // they ask again if they still need it
-        return on_failure(partition.load_retry,
-                          chunk.ok() ? Status{ErrorCode::not_leader, "its leader is catching up"} : chunk.status());
+void TopicFeed::on_loaded(Partition& partition, FetchEvent& event) {
+    const std::uint64_t from = event.from.value;
+    if (has_failed(partition.load, event)) return wake_wanted(partition, from, from + 1);  // they ask again
+    if (event.to > event.from || !event.batches.empty()) {
+        partition.lost_from = UINT64_MAX;
+        partition.loaded_chunk = hold(RecordChunk(event));
+        return;
     }
-    partition.load_retry.on_success();
-    partition.lost_from = UINT64_MAX;
-    partition.loaded_chunk = hold(std::move(*chunk));
+    if (event.log == nullptr || (!topic_.is_replicated() && event.log->end.value <= from)) {
+        partition.lost_from = from;
+    } else if (!partition.load_check) {
+        // A replaced leader may answer with nothing too, so the log's end must be proven.
+        partition.doubted = from;
+        partition.load_check = partition.history.check(from + 1, UINT32_MAX, 0);
+    }
+    wake_wanted(partition, from, from + 1);
+    on_failure(partition.load.undo_success(), {ErrorCode::not_leader, "its log is shorter than it was"});
 }
 
 void TopicFeed::wake_wanted(Partition& partition, std::uint64_t from, std::uint64_t to) {

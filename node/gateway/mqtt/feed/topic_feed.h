@@ -106,8 +106,9 @@ class TopicFeed {
             : index(number),
               log(cached_as),
               history(context, topic, number),
-              live_call(context.channel),
-              load_call(context.channel) {}
+              live(context.channel),
+              load(context.channel),
+              end_call(context.channel) {}
 
         std::uint32_t index;
         ChunkCache::LogNumber log;
@@ -116,19 +117,16 @@ class TopicFeed {
         std::uint64_t doubted = 0;  // a load of this offset found nothing
         std::shared_ptr<const HistoryCheck> load_check{};
         std::uint32_t epoch = 0;
-        std::uint32_t next_epoch = 0;                 // that has caused live_check
         std::uint32_t wanted_end = 0, found_end = 0;  // tickets
         std::uint64_t live_end = 0;
         LogHistory history;
-        std::shared_ptr<const HistoryCheck> live_check;  // the live reading waits for it
         bool loads_lowest = false;
         std::uint64_t last_loaded = 0;
         std::set<std::pair<std::uint64_t, TaskNumber>> wanted;
-        RequestChannel::Call live_call;
-        RequestChannel::Call load_call;
-        Retry live_retry;
+        PartitionFetcher live;  // it stands behind live_chunk
+        PartitionFetcher load;
+        RequestChannel::Call end_call;
         std::uint32_t waited_ms = 0;  // by the last fetch, if it found nothing
-        Retry load_retry;
         std::unique_ptr<Held> live_chunk;
         std::unique_ptr<Held> loaded_chunk;
         std::map<std::uint32_t, std::uint64_t> epoch_starts;  // the lowest offset that each epoch was read at
@@ -140,14 +138,14 @@ class TopicFeed {
     void fit_layout();
     void poll_live(Partition& partition);
     void find_live_end(Partition& partition);
-    void on_live_reply(Partition& partition, const Reply& reply);
+    void on_live_fetched(Partition& partition, FetchEvent& event);
     void check_seams(Partition& partition, std::uint64_t claimed_end);
     void on_seams_checked(Partition& partition, const SeamCheck& check);
-    void check_live(Partition& partition, std::uint32_t next_epoch);
-    void on_live_checked(Partition& partition);
+    void on_rewound(Partition& partition, const FetchEvent& event);
     void poll_load(Partition& partition);
-    void on_loaded(Partition& partition, std::uint64_t from, const Reply& reply);
-    Result<RecordChunk> decode(std::uint64_t from, const Reply& reply);
+    void on_loaded(Partition& partition, FetchEvent& event);
+    bool has_failed(PartitionFetcher& fetcher, const FetchEvent& event);
+    static void start_live(Partition& partition, std::uint64_t offset, std::uint32_t epoch);
     bool may_follow_unknown_seam(const RecordChunk& chunk) const;
     std::unique_ptr<Held> hold(RecordChunk chunk);
     bool may_release(Held& held);

@@ -1,6 +1,4 @@
 #include "node/gateway/mqtt/layout/ends_survey.h"
-#include "node/gateway/mqtt/base/record_chunk.h"
-#include "node/gateway/session/fetching.h"
 #include "schema/topics/topic_settings.h"
 
 #include <algorithm>
@@ -13,7 +11,7 @@ EndsSurvey::EndsSurvey(EngineContext& context, const TopicNames& topics, std::ui
 }
 
 bool EndsSurvey::Topic::is_done() const {
-    return is_described && std::ranges::all_of(epochs, [](const auto& each) { return each.has_value(); });
+    return is_described && std::ranges::all_of(ends, [](const auto& each) { return each.has_value(); });
 }
 
 bool EndsSurvey::poll() {
@@ -34,10 +32,7 @@ void EndsSurvey::ask(Topic& topic) {
     }
     stamp.fence.needs = seals_at_;
     for (std::uint32_t partition = 0; partition < topic.ends.size(); ++partition) {
-        if (const std::optional<std::uint64_t>& end = topic.ends[partition]) {
-            if (!topic.epochs[partition]) ask_epoch(topic, partition, Offset{*end - 1});
-            continue;
-        }
+        if (topic.ends[partition]) continue;
         ++topic.pending;
         const ListOffsetsRequest request{topic.name, PartitionIndex{partition}, ListOffsetsRequest::At::end, 0,
                                          false,      Isolation::uncommitted};
@@ -74,21 +69,9 @@ void EndsSurvey::on_described(Topic& topic, const Reply& reply) {
 void EndsSurvey::on_end(Topic& topic, std::uint32_t partition, const Reply& reply) {
     --topic.pending;
     if (const ErrorResponse* error = reply.error()) return on_failure(topic, error->status);
-    const std::uint64_t end = std::get<ListOffsetsResponse>(reply.body).offset.value;
-    topic.ends[partition] = std::max(end, topic.restored_ends[partition]);
-    if (seals_at_ == 0 || end <= topic.restored_ends[partition]) topic.epochs[partition] = 0;
-}
-
-void EndsSurvey::ask_epoch(Topic& topic, std::uint32_t partition, Offset last) {
-    ++topic.pending;
-    calls_.start(probe_of(topic.name, PartitionIndex{partition}, last), [this, &topic, partition](const Reply& reply) {
-        --topic.pending;
-        const ErrorCode code = reply.status().code;
-        if (code != ErrorCode::ok && code != ErrorCode::offset_out_of_range && code != ErrorCode::damaged)
-            return on_failure(topic, reply.status());
-        const std::optional<BatchHeader> batch = first_batch_of(reply);
-        topic.epochs[partition] = batch ? batch->epoch.value : 0;
-    });
+    const auto [end, last_epoch] = std::get<ListOffsetsResponse>(reply.body);
+    topic.ends[partition] = std::max(end.value, topic.restored_ends[partition]);
+    topic.epochs[partition] = seals_at_ == 0 || end.value <= topic.restored_ends[partition] ? 0 : last_epoch.value;
 }
 
 void EndsSurvey::on_failure(Topic& topic, const Status& status) {
@@ -101,7 +84,7 @@ void EndsSurvey::on_failure(Topic& topic, const Status& status) {
 TopicOffsets EndsSurvey::Topic::as_offsets() const {
     TopicOffsets result{name, tag};
     for (const std::optional<std::uint64_t>& end : ends) result.offsets.push_back(end.value_or(0));
-    for (const std::optional<std::uint32_t>& epoch : epochs) result.epochs.push_back(epoch.value_or(0));
+    result.epochs = epochs;
     return result;
 }
 

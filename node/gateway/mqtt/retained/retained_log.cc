@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cassert>
+#include <utility>
 
 #include "node/gateway/session/fetching.h"
 #include "schema/mqtt/topic_names.h"
@@ -26,9 +27,11 @@ RetainedLog::RetainedLog(const RetainedReading& parts, MappedTopic& topic, std::
       topic_(topic),
       partition_(partition),
       history_(parts.context, topic, partition),
+      fetcher_(parts.context.channel),
       call_(parts.context.channel),
       ended_at_changes_(novelty == Novelty::added_partition ? parts.store.changes() : 0) {
     base_ = next_ = {0, own_start()};
+    fetcher_.start_at(LogPosition::at_most({Offset{next_.offset}}));
     const RetainedCheckpoint* checkpoint = parts.store.checkpoint_of(topic);
     const bool is_added_at_level_4 = checkpoint != nullptr && !checkpoint->logs.empty() &&
                                      partition >= checkpoint->logs.size() &&
@@ -74,8 +77,8 @@ std::optional<LogPoint> RetainedLog::review_goals() {
 
 bool RetainedLog::has_read_all_of(std::uint64_t time_ms) {
     if (whole_ms_ != 0 && whole_ms_ >= time_ms) return true;
-    if (is_waiting_long_ && asked_ms_ < time_ms && call_.is_pending()) {
-        call_.cancel();
+    if (is_waiting_long_ && asked_ms_ < time_ms && fetcher_.is_pending()) {
+        fetcher_.cancel();
         settled_to_ = 0;
         parts_.context.is_due(parts_.context.now_ms() + 1);
     }
@@ -88,6 +91,7 @@ void RetainedLog::move_to(LogPoint point) {
     settled_to_ = ended_at_changes_ = whole_ms_ = 0;
     step_ = Step::reading;
     call_.cancel();
+    fetcher_.start_at(LogPosition::at_most({Offset{next_.offset}, Epoch{next_.epoch}}));
     held_.reset();
     check_.reset();
     review_goals();
@@ -114,15 +118,16 @@ void RetainedLog::poll(bool follows_end) {
     follows_end_ = follows_end;
     if (!follows_end && goals_.empty()) return;
     history_.poll();
-    if (check_ && check_->is_done) on_checked();
+    if (check_ && check_->is_done) on_end_checked();
     if (held_ && may_release()) release();
     const std::optional<LogPoint> goal = review_goals();
     const bool needs_end = counts_from_ == RetainedCheckpoint::kOnlyCopies;
-    if ((goal || needs_end) && is_waiting_long_) call_.cancel();  // a forwarded fetch may be lost
-    if (check_ || held_ || call_.is_pending() || (!goal && !follows_end) || !parts_.context.is_due(retry_.due_ms()))
+    // A long poll finds neither that the log ends before a goal, nor that it has the goal's epoch.
+    if ((goal || needs_end) && is_waiting_long_) fetcher_.cancel();
+    if (check_ || held_ || call_.is_pending() || fetcher_.is_pending() || (!goal && !follows_end) ||
+        !parts_.context.is_due(fetcher_.retry().due_ms()))
         return;
     if (!has_begun() || needs_end) return find_beginning();
-    if (goal && goal->offset <= next_.offset) return check_history(next_.offset, goal->epoch);
     if (goal || parts_.context.is_due(pause_until_ms_)) fetch(goal);
 }
 
@@ -130,8 +135,9 @@ void RetainedLog::poll(bool follows_end) {
 void RetainedLog::ask(const RequestBody& request, RequestChannel::Handler on_success, const RequestStamp& stamp) {
     is_waiting_long_ = false;
     auto on_reply = [this, then = std::move(on_success)](const Reply& reply) {
-        if (const ErrorResponse* error = reply.error()) return retry_.on_failure(reply.now_ms, error->status.message);
-        retry_.on_success();
+        if (const ErrorResponse* error = reply.error())
+            return fetcher_.retry().on_failure(reply.now_ms, error->status.message);
+        fetcher_.retry().on_success();
         then(reply);
     };
     call_.start(request, std::move(on_reply), {}, stamp);
@@ -173,53 +179,50 @@ void RetainedLog::fetch(std::optional<LogPoint> goal) {
     is_waiting_long_ = !goal && settled_to_ > next_.offset;
     asked_at_changes_ = parts_.store.changes();
     asked_ms_ = parts_.context.now_ms();
-    const std::uint32_t wait_ms = is_waiting_long_ ? kFollowWaitMs : kGoalWaitMs;
-    call_.start(fetch_of(topic_.name(), PartitionIndex{partition_}, Offset{next_.offset}, kRetainedFetchBytes, wait_ms),
-                [this, end = goal.value_or(LogPoint()).offset](const Reply& reply) { on_fetched(reply, end); });
+    const std::uint32_t wait_ms = is_waiting_long_                       ? kFollowWaitMs
+                                  : goal && goal->offset <= next_.offset ? 0
+                                                                         : kGoalWaitMs;
+    fetcher_.fetch(fetch_of(topic_.name(), PartitionIndex{partition_}, {}, kRetainedFetchBytes, wait_ms),
+                   [this, end = goal.value_or(LogPoint())](FetchEvent& event) { on_fetched(event, end); });
 }
 
 // The node that follows the end looks at every record if some may be hidden, since nobody else may read them.
-void RetainedLog::on_fetched(const Reply& reply, std::uint64_t wanted_end) {
-    const auto* response = std::get_if<FetchResponse>(&reply.body);
-    auto chunk = RecordChunk::decode(reply, next_.offset, follows_end_ && parts_.names.may_hide() ? "" : kRetainHeader);
-    if (!chunk.ok() || (response != nullptr && tag_of(response->topic_id) != topic_.id_tag())) {
-        if (reply.status().code == ErrorCode::offset_out_of_range) check_history(next_.offset, 0);
-        return retry_.on_failure(reply.now_ms, reply.status().message);
-    }
-    retry_.on_success();
-    if (next_.epoch != 0 && chunk->first_epoch() > std::max(next_.epoch, checked_epoch_))
-        return check_history(next_.offset, chunk->first_epoch());
-    if (response == nullptr) return hold(std::move(*chunk), false, false);
-    start_ = response->start.value;
-    if (chunk->end() == next_.offset && response->end.value < wanted_end) return check_history(wanted_end, 0);
-    const bool is_at_end = chunk->end() >= response->stable_end.value_or(response->high_watermark).value;
-    const bool is_whole = chunk->end() >= response->high_watermark.value;
-    hold(std::move(*chunk), is_at_end, is_whole);
-}
-
-// Beyond next_ it finds only where the log ends.
-void RetainedLog::check_history(std::uint64_t end, std::uint32_t epoch) {
-    checking_ = {epoch, end};
-    check_ = history_.check(end, end == next_.offset && next_.epoch != 0 ? next_.epoch : UINT32_MAX, 0);
-    history_.poll();
-    if (check_->is_done) parts_.context.is_due(parts_.context.now_ms() + 1);
-}
-
-void RetainedLog::on_checked() {
-    const std::uint64_t end = std::max(check_->shared_end, own_start());
-    check_.reset();
-    if (checking_.offset > next_.offset) {
-        for (const std::shared_ptr<Goal>& goal : goals_) {
-            if (goal->end.offset == checking_.offset) goal->end.offset = std::min(goal->end.offset, end);
-        }
+void RetainedLog::on_fetched(FetchEvent& event, LogPoint goal) {
+    const bool is_other = event.log != nullptr && tag_of(event.log->topic_id) != topic_.id_tag();
+    if (is_other || event.step == FetchEvent::Step::other_topic) fetcher_.forget_topic();
+    if (event.has_failed() || event.step == FetchEvent::Step::again) return;
+    if (event.step == FetchEvent::Step::rewound) return on_rewound(event);
+    if (is_other)
+        return fetcher_.undo_success().on_failure(parts_.context.now_ms(), "the topic was deleted and created again");
+    checked_epoch_ = std::max(checked_epoch_, goal.epoch);
+    RecordChunk chunk(event, follows_end_ && parts_.names.may_hide() ? "" : kRetainHeader);
+    fetcher_.advance(chunk.end_position());
+    if (event.log == nullptr) return hold(std::move(chunk), false, false);
+    start_ = event.log->start.value;
+    if (chunk.end() == next_.offset && event.log->end.value < goal.offset) {
+        check_ = history_.check(checked_end_ = goal.offset, UINT32_MAX, 0);
         return;
     }
-    checked_epoch_ = std::max(checked_epoch_, checking_.epoch);
-    if (end >= next_.offset) return;
+    const Offset end{chunk.end()};
+    hold(std::move(chunk), event.is_at_end(end), end >= event.log->high_watermark);
+}
+
+// A restore may still be filling the log below its own start.
+void RetainedLog::on_rewound(const FetchEvent& event) {
+    const std::uint64_t end = std::max(event.to.value, own_start());
+    if (end > event.to.value) fetcher_.start_at(LogPosition::at_most({Offset{end}}));
+    if (end >= next_.offset) return fetcher_.undo_success().on_failure(parts_.context.now_ms(), event.status.message);
     next_.offset = furthest_ = end;
     base_.offset = std::min(base_.offset, end);
     settled_to_ = 0;
     if (counts_from_ != RetainedCheckpoint::kOnlyCopies) counts_from_ = std::min(counts_from_, end);
+}
+
+void RetainedLog::on_end_checked() {
+    const std::uint64_t end = std::max(std::exchange(check_, nullptr)->shared_end, own_start());
+    for (const std::shared_ptr<Goal>& goal : goals_) {
+        if (goal->end.offset == checked_end_) goal->end.offset = std::min(goal->end.offset, end);
+    }
 }
 
 // --- From a chunk to the store ---
@@ -248,7 +251,7 @@ void RetainedLog::hold(RecordChunk chunk, bool is_at_end, bool is_whole) {
 
 bool RetainedLog::may_release() {
     Held& held = *held_;
-    if (held.needs_rules && !call_.is_pending() && parts_.context.is_due(retry_.due_ms())) {
+    if (held.needs_rules && !call_.is_pending() && parts_.context.is_due(fetcher_.retry().due_ms())) {
         const auto on_rules = [this](const Reply& reply) {
             Routes::Rules& rules = held_->rules.emplace(std::get<MqttRulesResponse>(reply.body).rules);
             rules.insert(rules.end(), parts_.context.options.rules.begin(), parts_.context.options.rules.end());

@@ -47,7 +47,7 @@ class RetainedLog {
     bool has_begun() const { return step_ == Step::reading; }
     RetainedCheckpoint::Log read_to() const { return {next_, counts_from_}; }
     // Whether it has read from this offset to the partition's end, and still can.
-    bool has_settled(std::uint64_t offset) const { return offset < settled_to_ && !retry_.stall(); }
+    bool has_settled(std::uint64_t offset) const { return offset < settled_to_ && !fetcher_.retry().stall(); }
     // Whether it has read all that the partition had at this time, also behind open transactions. If not, it looks.
     bool has_read_all_of(std::uint64_t time_ms);
     // The partition has deleted the records below this offset.
@@ -80,9 +80,9 @@ class RetainedLog {
     void ask(const RequestBody& request, RequestChannel::Handler on_success, const RequestStamp& stamp = {});
     void find_beginning();
     void fetch(std::optional<LogPoint> goal);
-    void on_fetched(const Reply& reply, std::uint64_t wanted_end);
-    void check_history(std::uint64_t end, std::uint32_t epoch);
-    void on_checked();
+    void on_fetched(FetchEvent& event, LogPoint goal);
+    void on_rewound(const FetchEvent& event);
+    void on_end_checked();
     bool counts(const ChunkRecord& record) const;
     void hold(RecordChunk chunk, bool is_at_end, bool is_whole);
     bool may_release();
@@ -92,16 +92,16 @@ class RetainedLog {
     MappedTopic& topic_;
     const std::uint32_t partition_;
     LogHistory history_;
+    PartitionFetcher fetcher_;
     RequestChannel::Call call_;
-    Retry retry_;
     Step step_ = Step::reading;
     LogPoint next_;
     LogPoint base_;  // the records from here to next_ were read by this node itself
     std::uint64_t counts_from_ = 0, furthest_ = 0, settled_to_ = 0, start_ = 0;
     std::vector<std::shared_ptr<Goal>> goals_;
     std::unique_ptr<Held> held_;
-    std::shared_ptr<const HistoryCheck> check_;
-    LogPoint checking_;                // the end and the epoch that check_ is about
+    std::shared_ptr<const HistoryCheck> check_;  // whether the log still reaches a goal
+    std::uint64_t checked_end_ = 0;
     std::uint32_t checked_epoch_ = 0;  // the log of this epoch continues next_
     std::uint64_t pause_until_ms_ = 0;
     // RetainedStore::changes() when the last fetch left, and when the last one left that found the end.

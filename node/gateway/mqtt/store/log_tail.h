@@ -6,9 +6,9 @@
 #include <memory>
 #include <optional>
 
-#include "node/gateway/mqtt/base/log_history.h"
 #include "node/gateway/mqtt/base/mesh_view.h"
 #include "node/gateway/mqtt/base/record_chunk.h"
+#include "node/gateway/session/partition_fetcher.h"
 
 namespace sedge::gateway::mqtt {
 
@@ -51,15 +51,11 @@ class LogTail {
         Retry retry;
         SyncTicket wanted = 0, started = 0, finished = 0;
         std::optional<std::uint64_t> end;
-        // An unanswered request is repeated after twice the time that the last one took, or was given.
-        std::uint64_t asked_ms = 0, patience_ms = 0;
     };
 
     std::uint64_t out_of_touch_ms() const;
-    void on_fetched(const Reply& reply);
-    bool has_same_history();
-    void demand_restart();
-    bool is_same_log(const FetchResponse& response);
+    void on_fetched(FetchEvent& event);
+    bool is_same_log(const FetchEvent& event);
     void poll_sync(Sync& sync);
 
     EngineContext& context_;
@@ -67,20 +63,15 @@ class LogTail {
     const OnRecord on_record_;
     const std::uint64_t pace_ms_;
     std::uint64_t next_fetch_ms_ = 0, paced_from_ms_ = 0;
-    RequestChannel::Call fetch_call_;
-    Retry fetch_retry_;
+    PartitionFetcher fetcher_;
     std::uint64_t position_ = 0;
     std::uint64_t confirmed_position_ = 0;
-    std::uint64_t tag_ = 0;
     std::uint64_t horizon_ = 0;
     bool is_loaded_ = false;
+    bool has_ended_ = false;  // the engine is about to restart
     std::optional<std::uint64_t> first_touch_ms_;
     std::uint64_t last_touch_ms_ = 0;
     std::uint32_t wait_ms_ = 0;  // of the last fetch
-    std::uint64_t lost_at_ms_ = kNeverMs;
-    std::uint32_t epoch_ = 0;  // no record below position_ has a higher one
-    LogHistory history_;
-    std::shared_ptr<const HistoryCheck> check_;
     Sync sync_, stable_sync_;
 };
 

@@ -40,7 +40,8 @@ std::vector<KeyHistory::State> KeyHistory::states_of(const std::string& key, con
         const Write& write = writes_.at(label);
         if (!stored.insert(label).second) violated("the write " + label + " is stored twice");
         if (write.is_refused) violated("the write " + label + " was refused, and is stored");
-        if (!write.condition.holds_for(states.back().has_value ? std::optional(states.back().offset) : std::nullopt))
+        if (!write.condition.holds_for(states.back().has_value ? std::optional(KeyVersion{states.back().offset})
+                                                               : std::nullopt))
             violated("the write " + label + " is stored although its condition failed");
         states.push_back({offset, label, record.value.has_value()});
         return true;

@@ -89,7 +89,8 @@ class KeyContender : public MeshClient {
         has_open_attempt_ = has_open_attempt_ || is_maybe_done(error.status.code);
         if (is_passing(error.status.code)) return;
         if (error.status.code != ErrorCode::condition_failed) violated(name_ + " is refused: " + error.status.message);
-        if (condition_.holds_for(error.next_offset)) violated(label_ + " is refused although its condition holds");
+        if (condition_.holds_for(error.next_offset.transform([](Offset at) { return KeyVersion{at}; })))
+            violated(label_ + " is refused although its condition holds");
         history_.on_seen(key_, known_[key_] = error.next_offset, "", span);
         if (!has_open_attempt_ || !condition_.if_absent) history_.on_refused_for_good(label_);
         label_.clear();

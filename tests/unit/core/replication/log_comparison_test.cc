@@ -12,7 +12,7 @@ using ComparisonAction = LogComparison::Decision::Action;
 using WitnessState = IsrWitness::State;
 
 constexpr std::uint64_t kIsrWaitMs = 10'000;
-const LogPosition kOwnLog{Epoch{3}, Offset{50}};
+const LogTip kOwnLog{Epoch{3}, Offset{50}};
 
 ComparisonAction decide_at(LogComparison& comparison, std::uint64_t now_ms, const std::vector<IsrWitness>& others) {
     return comparison.decide(now_ms, Epoch{4}, kOwnLog, others, kIsrWaitMs).action;

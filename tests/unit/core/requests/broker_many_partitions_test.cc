@@ -296,6 +296,7 @@ TEST_CASE("a dead leader fails only its own parts", "[many]") {
     const auto parts = fetched_parts(mesh.await(id));
     CHECK(parts[lost].error == ErrorCode::timed_out);
     CHECK(parts[kept].error == ErrorCode::ok);
+    mesh.pass(5'000);  // until the node counts as dead
     const ManyProduce produce(first_partitions(30));
     const auto stored = produced_parts(mesh.ask(0, produce.request, produce.body));
     CHECK(stored[lost].error == ErrorCode::not_leader);
