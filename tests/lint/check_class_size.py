@@ -1,5 +1,7 @@
 """No class of the product or the simulators has more than 50 methods, or a constructor with more than 10 parameters.
 
+No class of the product has more than 25 data members, except those in MORE_DATA_MEMBERS.
+
 No class of the core has a friend.
 """
 
@@ -9,6 +11,21 @@ from common import Complaints, files, name_of
 from cpp_classes import classes_in
 
 MAX_METHODS = 50
+MAX_DATA_MEMBERS = 25
+# These have more, and may only shrink.
+MORE_DATA_MEMBERS = {
+    "Compactor": 28,
+    "EventLoop": 42,
+    "GroupConsumer::Impl": 33,
+    "LmdbJournal": 38,
+    "MappedTopic": 34,
+    "Node": 39,
+    "ReplicaManager": 31,
+    "Router": 29,
+    "SessionWriter": 32,
+    "SpaceReclaimer": 28,
+    "StartupFencing": 30,
+}
 MAX_PARAMETERS = 10
 SAMPLE = """
 class Sample final : public Base {
@@ -23,7 +40,7 @@ class Sample final : public Base {
     struct Nested { void inner(); };
     using Callback = void (*)(int);
     std::function<void(int)> callback_;
-    int a_ = make(3);
+    int a_ = make(3, b_), b_;
 };
 """
 
@@ -36,12 +53,16 @@ def most_parameters(cpp_class):
 def main():
     assert most_parameters(classes_in(SAMPLE)[0]) == 2
     assert [(each.name, len(each.methods())) for each in classes_in(SAMPLE)] == [("Sample", 4), ("Nested", 1)]
+    assert classes_in(SAMPLE)[0].data_members() == ["callback_", "a_", "b_"]
     complaints, checked = Complaints(), 0
     for path in files(".h", ".cc", under=("schema", "node", "client", "tests/sim")):
         for each in classes_in(path.read_text()):
             checked += 1
             if (count := len(each.methods())) > MAX_METHODS:
                 complaints.add(path, each.line, f"{each.name} has {count} methods, more than {MAX_METHODS}: split it")
+            most = MORE_DATA_MEMBERS.get(each.name, MAX_DATA_MEMBERS)
+            if (count := len(each.data_members())) > most and not name_of(path).startswith("tests/"):
+                complaints.add(path, each.line, f"{each.name} has {count} data members, more than {most}")
             if (count := most_parameters(each)) > MAX_PARAMETERS:
                 complaints.add(path, each.line, f"{each.name} takes {count} parameters, more than {MAX_PARAMETERS}")
             has_friend = any(text.startswith(("friend class", "friend struct")) for text in each.declarations)

@@ -30,6 +30,14 @@ class CppClass:
                 found.append(text)
         return found
 
+    def data_members(self) -> list[str]:
+        """By their names, which end in an underscore. So the fields of a plain struct do not count."""
+        methods, names = self.methods(), []
+        for text in self.declarations:
+            if text not in methods and not re.match(r"using|static|friend", text):
+                names += re.findall(r"\b([a-z]\w*_)(?: = [^,]*)?(?=,|$)", re.sub(r"\([^()]*\)", "", text))
+        return names
+
     def member_types(self, *, references: bool) -> list[str]:
         """The plain class names of the data members that are references, or of those that are values."""
         pattern = r"(?:const )?([A-Z]\w*)" + ("&" if references else "") + r" \w+"
