@@ -1,4 +1,4 @@
-"""The diagrams and tables of docs/design/architecture.md match the classes of node/core.
+"""The diagrams and tables of docs/design/broker-parts.md match the classes of node/core.
 
 With --write it updates them. The last column of each table is prose, which it keeps.
 """
@@ -9,7 +9,7 @@ import sys
 from common import ROOT, Complaints, files, name_of
 from cpp_classes import classes_in
 
-PAGE = ROOT / "docs/design/architecture.md"
+PAGE = ROOT / "docs/design/broker-parts.md"
 OWNERS = {"## The parts of the broker": "Broker::Parts", "## The parts of replication": "ReplicaManager"}
 LISTENERS = "## Calls in the other direction"
 # Plain data, which the page names in its text. Arrows to them would hide the others.
