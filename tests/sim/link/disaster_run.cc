@@ -49,6 +49,7 @@ class DisasterRun {
     void settle();
     std::vector<std::size_t> replicas_of(Site& site);
     std::optional<std::vector<std::size_t>> records_at(Site& site);
+    std::uint64_t end_at(Site& site);
     bool is_wanted(std::size_t record) const { return KeyMatcher(link_.keys).matches(as_bytes(key_of(record))); }
     static std::string key_of(std::size_t record) { return record % 3 == 0 ? "temp/1" : "alarm/1"; }
     std::string unfinished();
@@ -273,6 +274,10 @@ std::optional<std::vector<std::size_t>> DisasterRun::records_at(Site& site) {
     return std::nullopt;
 }
 
+std::uint64_t DisasterRun::end_at(Site& site) {
+    return std::get<ListOffsetsResponse>(world_.ask(site, ListOffsetsRequest{kStruckTopic, {}})).offset.value;
+}
+
 std::string DisasterRun::unfinished() {
     const LinkStatus status = std::get<ListLinksResponse>(world_.ask(site_, ListLinksRequest{"up"})).links.at(0).status;
     if (status.state != LinkState::caught_up || status.doubted_records != 0)
@@ -293,7 +298,12 @@ std::string DisasterRun::unfinished() {
     std::ranges::copy_if(*arrived, std::back_inserter(in_order),
                          [&](std::size_t each) { return std::ranges::count(*held, each) != 0; });
     if (common != in_order) violated("the target has records out of order");
-    if (theme_ == Theme::losses) return status.gaps.records == 0 ? "" : "the link reports a false gap";
+    if (theme_ == Theme::losses) {
+        // A recovery leaves out the offsets that it knows to be lost. Those that have not arrived are a gap.
+        const std::uint64_t gap = status.gaps.records;
+        const bool is_true = gap == 0 || (gap <= written_ - arrived->size() && gap <= end_at(source_) - held->size());
+        return is_true ? "" : "the link reports a false gap";
+    }
 
     const auto is_lost = [&](std::size_t record) { return is_wanted(record) && !at_target.contains(record); };
     const auto lost = static_cast<std::uint64_t>(std::ranges::count_if(acknowledged_, is_lost));
