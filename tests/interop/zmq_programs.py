@@ -51,8 +51,9 @@ class Cameras:
         return self.numpy.arange(number, number + 32 * 24, dtype="int32").reshape(24, 32)
 
     def _send(self, name, sender):
-        while not self.stopping.is_set() and sender.send_image(name, self._image(self.sent[name])) == b"OK":
-            self.sent[name] += 1
+        with sender:  # pyzmq hangs if the garbage collector ends a context that has an open socket
+            while not self.stopping.is_set() and sender.send_image(name, self._image(self.sent[name])) == b"OK":
+                self.sent[name] += 1
 
     def _receive(self, hub):
         while True:
@@ -86,10 +87,11 @@ def send_images_through_proxy(site):
             hub.send_reply(f"{name} {image.shape} {image.sum()}".encode())
 
     def send(name):
-        sender, random = imagezmq.ImageSender(front), numpy.random.default_rng(len(name))
-        for _ in range(count):
-            image = random.integers(256, size=(1080, 1920, 3), dtype="uint8")
-            matches.append(sender.send_image(name, image) == f"{name} {image.shape} {image.sum()}".encode())
+        random = numpy.random.default_rng(len(name))
+        with imagezmq.ImageSender(front) as sender:
+            for _ in range(count):
+                image = random.integers(256, size=(1080, 1920, 3), dtype="uint8")
+                matches.append(sender.send_image(name, image) == f"{name} {image.shape} {image.sum()}".encode())
 
     matches = []
     in_background(receive)

@@ -78,6 +78,7 @@ def run_real_programs(site):
     sockets = Sockets()
     site.at_exit(sockets.close)
     programs = [Notebook(site, sockets), Logger(site, sockets), Radio(site), Cameras(site)]
+    site.at_exit(programs.clear)  # their sockets stay open
     for node in [None, *site.mesh.nodes]:
         if node:
             assert node.stop() == 0
