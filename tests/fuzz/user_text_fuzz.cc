@@ -1,5 +1,5 @@
 // Any bytes as text that a user typed: a size, a duration, a topic setting, or a name in a message.
-#include "node/core/log/topic/topic_config.h"
+#include "schema/topics/topic_config.h"
 #include "schema/support/printable.h"
 #include "schema/support/quantity.h"
 #include "schema/support/utf8.h"

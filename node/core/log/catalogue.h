@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "node/core/log/partition.h"
-#include "node/core/log/topic/topic_config.h"
+#include "schema/topics/topic_config.h"
 #include "node/core/log/topic/topic_placement.h"
 #include "schema/bytes.h"
 #include "schema/ids.h"

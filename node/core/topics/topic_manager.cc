@@ -9,7 +9,7 @@
 #include "node/core/base/mesh_limits.h"
 #include "node/core/log/checkpoint_budget.h"
 #include "node/core/log/topic/placement.h"
-#include "node/core/log/topic/topic_config_names.h"
+#include "schema/topics/topic_config_names.h"
 #include "node/core/log/topic/topic_defaults.h"
 #include "node/core/planning/eligible_nodes.h"
 #include "node/core/report/health_kinds.h"

@@ -10,7 +10,7 @@
 #include "node/io/config/config_options.h"
 #include "node/io/config/config_text.h"
 #include "node/io/config/mqtt_tables.h"
-#include "node/io/config/toml_library.h"
+#include "schema/support/text/toml_library.h"
 #include "node/io/config/zmq_tables.h"
 #include "schema/support/closest_name.h"
 

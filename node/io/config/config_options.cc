@@ -7,7 +7,7 @@
 #include <limits>
 #include <utility>
 
-#include "node/core/log/topic/topic_config_names.h"
+#include "schema/topics/topic_config_names.h"
 #include "node/core/membership/gossip_message.h"
 #include "node/io/config/http_options.h"
 #include "node/io/config/security_options.h"

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "node/io/config/toml_library.h"
+#include "schema/support/text/toml_library.h"
 #include "schema/mqtt/mqtt_rule.h"
 #include "schema/status.h"
 

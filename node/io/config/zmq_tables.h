@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "node/gateway/plain_sockets/entry.h"
-#include "node/io/config/toml_library.h"
+#include "schema/support/text/toml_library.h"
 #include "schema/status.h"
 
 namespace sedge::node {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "node/core/log/topic/topic_config.h"
+#include "schema/topics/topic_config.h"
 #include "node/core/report/health_kinds.h"
 #include "node/gateway/kafka/kafka_limits.h"
 #include "node/io/kafka/kafka_connection.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "node/core/log/topic/placement.h"
-#include "node/core/log/topic/topic_config_names.h"
+#include "schema/topics/topic_config_names.h"
 
 namespace sedge::node {
 namespace {

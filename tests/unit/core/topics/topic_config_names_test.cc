@@ -1,6 +1,6 @@
 #include <catch2/catch.hpp>
 
-#include "node/core/log/topic/topic_config.h"
+#include "schema/topics/topic_config.h"
 
 namespace sedge::node {
 namespace {

@@ -1,4 +1,4 @@
-#include "node/core/log/topic/topic_config.h"
+#include "schema/topics/topic_config.h"
 
 #include <catch2/catch.hpp>
 

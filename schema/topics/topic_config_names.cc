@@ -1,4 +1,4 @@
-#include "node/core/log/topic/topic_config_names.h"
+#include "schema/topics/topic_config_names.h"
 
 #include <array>
 #include <vector>

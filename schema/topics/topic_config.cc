@@ -1,8 +1,8 @@
-#include "node/core/log/topic/topic_config.h"
+#include "schema/topics/topic_config.h"
 
 #include <algorithm>
 
-#include "node/core/log/topic/topic_config_names.h"
+#include "schema/topics/topic_config_names.h"
 #include "schema/topics/topic_settings.h"
 #include "schema/support/quantity.h"
 
