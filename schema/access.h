@@ -73,6 +73,7 @@ struct UserInfo {
     Quota quota{};
     std::vector<Permission> permissions{};
     std::vector<ScramVerifier> password{};  // only for list_users with `with_passwords`
+    bool has_old_credential = false;        // see AlterUserRequest::keeps_old
     bool operator==(const UserInfo&) const = default;
 };
 

@@ -51,7 +51,10 @@ namespace sedge {
 inline constexpr std::string_view kGroupsTopic = "__groups";
 
 // "hello": which versions, limits and name has this node? May be sent in any version.
-struct HelloRequest {};
+struct HelloRequest {
+    // From a link with a key prefix: its own mesh. The hub then refuses the mesh that another has replaced as that user.
+    std::string_view site_mesh{};
+};
 
 // "metadata": nodes, and the topics named (all if none are): id, partitions, leaders.
 struct MetadataRequest {
@@ -208,6 +211,8 @@ struct AlterUserRequest {
     std::optional<std::string_view> public_key{};
     std::optional<std::vector<ScramVerifier>> password{};
     QuotaChange quota{};
+    // True: the key or password that this replaces stays valid beside the new one. False: that ends. Absent: it ends for what is replaced.
+    std::optional<bool> keeps_old{};
 };
 
 // "remove_user"

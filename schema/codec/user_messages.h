@@ -62,6 +62,7 @@ inline bool has_key_permissions(const UserInfo& user) {
 template <>
 inline constexpr auto kFields<UserInfo> = Table{
     optional("password", &UserInfo::password),
+    optional("has_old_credential", &UserInfo::has_old_credential),
     always("name", &UserInfo::name),
     ComputedField<UserInfo>{"public_key", write_public_key, read_public_key},
     always("has_password", &UserInfo::has_password),
@@ -87,7 +88,8 @@ inline constexpr auto kUserChangeFields = Table{
 template <>
 inline constexpr auto kFields<AddUserRequest> = kUserChangeFields<AddUserRequest>;
 template <>
-inline constexpr auto kFields<AlterUserRequest> = kUserChangeFields<AlterUserRequest>;
+inline constexpr auto kFields<AlterUserRequest> = kUserChangeFields<AlterUserRequest>.apply(
+    [](const auto&... fields) { return Table{fields..., optional("keeps_old", &AlterUserRequest::keeps_old)}; });
 
 template <>
 inline constexpr auto kFields<UserResponse> =

@@ -28,6 +28,7 @@ AccessFields fields_of(const UserEdit& edit) {
     AccessFields fields{{"user", edit.user}};
     if (edit.sets_key) fields.emplace_back("key", edit.key ? "set" : "none");
     if (edit.password) fields.emplace_back("password", edit.password->empty() ? "none" : "set");
+    if (edit.keeps_old) fields.emplace_back("old_credential", *edit.keeps_old ? "kept" : "none");
     if (edit.quota.connections) fields.emplace_back("connections", std::to_string(*edit.quota.connections));
     if (edit.quota.bytes_in) fields.emplace_back("bytes_in", std::to_string(*edit.quota.bytes_in));
     if (edit.quota.bytes_out) fields.emplace_back("bytes_out", std::to_string(*edit.quota.bytes_out));

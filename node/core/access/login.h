@@ -13,7 +13,8 @@ struct Login {
     Principal principal;
     std::vector<ScramVerifier> password{};
     Viewer viewer{};
-    std::uint64_t revoked_until_ms = 0;  // a certificate must begin later
+    std::uint64_t revoked_until_ms = 0;         // a certificate must begin later
+    std::vector<ScramVerifier> old_password{};  // valid too, except in a SCRAM exchange
 };
 
 }  // namespace sedge::node

@@ -14,6 +14,11 @@ bool takes_access_away(const User& before, const std::optional<User>& after) {
            !std::ranges::includes(after->permissions, before.permissions);
 }
 
+bool keeps_passwords(const User& before, const User& after) {
+    if (after.password == before.password) return after.old_password == before.old_password;
+    return before.old_password.empty() && !before.password.empty() && after.old_password == before.password;
+}
+
 bool is_limited_to_keys(const Permission& permission) { return !permission.key.empty(); }
 
 }  // namespace
@@ -96,7 +101,7 @@ std::uint64_t UserDirectory::revoked_until_ms(std::string_view name) const {
 void UserDirectory::update_login(std::string_view name, const User* before, const std::optional<User>& after) {
     if (before != nullptr) {
         const auto login = logins_.find(name);
-        const bool stays_valid = after && after->password == before->password;
+        const bool stays_valid = after && keeps_passwords(*before, *after);
         by_credential_.erase(login->second);
         if (!stays_valid || !std::ranges::includes(after->permissions, before->permissions)) {
             revoked_.insert({Principal::Kind::user, login->second});
@@ -112,17 +117,21 @@ void UserDirectory::update_login(std::string_view name, const User* before, cons
 void UserDirectory::index(const Entry& entry) {
     const User& user = entry.second;
     by_credential_.emplace(logins_.at(entry.first), &entry);
-    if (user.key && by_credential_.emplace(user.credential, &entry).second) by_key_.emplace(*user.key, &entry);
+    if (!user.key || !by_credential_.emplace(user.credential, &entry).second) return;
+    by_key_.emplace(*user.key, &entry);
+    if (user.old_key) by_key_.emplace(*user.old_key, &entry);
 }
 
 void UserDirectory::unindex(const Entry& entry) {
     const User& user = entry.second;
-    if (!user.key) return;
-    const auto [first, last] = by_key_.equal_range(*user.key);
-    const auto indexed = std::find_if(first, last, [&](const auto& each) { return each.second == &entry; });
-    if (indexed == last) return;
-    by_key_.erase(indexed);
-    by_credential_.erase(user.credential);
+    for (const std::optional<PublicKey>& key : {user.key, user.old_key}) {
+        if (!key) return;
+        const auto [first, last] = by_key_.equal_range(*key);
+        const auto indexed = std::find_if(first, last, [&](const auto& each) { return each.second == &entry; });
+        if (indexed == last) return;
+        by_key_.erase(indexed);
+        by_credential_.erase(user.credential);
+    }
 }
 
 bool UserDirectory::is_reserved(const PublicKey& key) const {
@@ -144,7 +153,8 @@ std::optional<Login> UserDirectory::find_login(std::string_view name) const {
     const auto user = users_.find(name);
     if (user == users_.end() || name == kEveryUser) return std::nullopt;
     const Principal principal{Principal::Kind::user, logins_.at(user->first)};
-    return Login{principal, user->second.password, viewer_of(principal), revoked_until_ms(name)};
+    return Login{principal, user->second.password, viewer_of(principal), revoked_until_ms(name),
+                 user->second.old_password};
 }
 
 const UserDirectory::Entry* UserDirectory::find(const Principal& principal) const {

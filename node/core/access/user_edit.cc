@@ -65,11 +65,19 @@ Result<UserEdit> edit_of_permission(UserEdit::Kind kind, const auto& request) {
 }
 
 User with_fields(User user, const UserEdit& edit, std::uint64_t new_credential) {
-    if (edit.sets_key && edit.key != user.key) {
-        user.key = edit.key;
-        user.credential = edit.key ? new_credential : 0;
+    const bool keeps_old = edit.keeps_old == true, had_old_key = user.old_key.has_value();
+    const bool changes_key = edit.sets_key && edit.key != user.key;
+    if (changes_key || edit.keeps_old == false)
+        user.old_key = changes_key && keeps_old && edit.key ? user.key : std::nullopt;
+    if (changes_key) user.key = edit.key;
+    // A new credential ends the user's connections, so it is drawn whenever a key ceases to be valid.
+    if (had_old_key ? changes_key || !user.old_key : changes_key && !user.old_key)
+        user.credential = user.key ? new_credential : 0;
+    if (edit.keeps_old == false) user.old_password.clear();
+    if (edit.password && *edit.password != user.password) {
+        user.old_password = keeps_old && !edit.password->empty() ? user.password : std::vector<ScramVerifier>();
+        user.password = *edit.password;
     }
-    if (edit.password) user.password = *edit.password;
     user.quota = {edit.quota.connections.value_or(user.quota.connections),
                   edit.quota.bytes_in.value_or(user.quota.bytes_in),
                   edit.quota.bytes_out.value_or(user.quota.bytes_out)};
@@ -108,7 +116,9 @@ Result<std::optional<User>> with_permission(User user, const UserEdit& edit) {
 Result<UserEdit> user_edit_of(const AddUserRequest& request) { return edit_of_fields(UserEdit::Kind::add, request); }
 
 Result<UserEdit> user_edit_of(const AlterUserRequest& request) {
-    return edit_of_fields(UserEdit::Kind::alter, request);
+    Result<UserEdit> edit = edit_of_fields(UserEdit::Kind::alter, request);
+    if (edit.ok()) edit->keeps_old = request.keeps_old;
+    return edit;
 }
 
 Result<UserEdit> user_edit_of(const RemoveUserRequest& request) {

@@ -27,8 +27,9 @@ struct UserEdit {
     Permission permission{};
     // Of revoke, and of remove in a mesh with client certificates: until when they are void. 0: they stay.
     std::uint64_t revokes_until_ms = 0;
-    bool is_restored = false;      // the time counts as it is
-    bool corrects_future = false;  // see revoke_until()
+    bool is_restored = false;         // the time counts as it is
+    bool corrects_future = false;     // see revoke_until()
+    std::optional<bool> keeps_old{};  // of alter
 
     // A revocation of the admin's certificates, or a restored one.
     bool leaves_user_alone() const { return kind == Kind::revoke && !sets_key; }

@@ -13,15 +13,20 @@ namespace {
 
 constexpr std::uint64_t kUserFormat = 1;
 constexpr std::uint32_t kRecordElements = 4, kUserElements = 5, kPermissionElements = 3, kClaimElements = 3;
+constexpr std::uint32_t kOldCredentialElements = 2;  // behind those of the record
 
 // The permissions are by far the largest part of a record.
 constexpr std::size_t kMaxStoredPermissionBytes = limits::kMaxTopicNameBytes + limits::kMaxPermissionKeyBytes + 64;
 static_assert(limits::kMaxPermissionsPerUser * kMaxStoredPermissionBytes < register_limits::kMaxValueBytes);
 
+void write_stored_key(MsgpackWriter& writer, const std::optional<PublicKey>& key) {
+    key ? writer.bin(std::as_bytes(std::span(*key))) : writer.nil();
+}
+
 void write_stored_user(MsgpackWriter& writer, const User& user) {
     const bool has_id = user.id != kUnnumberedUser;
     writer.array(kUserElements + (has_id ? 1 : 0));
-    user.key ? writer.bin(std::as_bytes(std::span(*user.key))) : writer.nil();
+    write_stored_key(writer, user.key);
     writer.uint(user.credential);
     codec::write_value(writer, user.password);
     codec::write_value(writer, user.quota);
@@ -76,6 +81,14 @@ bool read_stored_user(MsgpackReader& reader, User& out) {
            read_stored_id(reader, size - kUserElements, out.id);
 }
 
+// `elements` are those behind the user.
+bool read_old_credential(MsgpackReader& reader, std::uint32_t elements, std::optional<User>& out) {
+    if (!out || elements < kOldCredentialElements) return reader.skip(elements);
+    return read_stored_key(reader, out->old_key) && (out->key || !out->old_key) &&
+           codec::read_value(reader, out->old_password) && check_password(out->old_password).ok() &&
+           reader.skip(elements - kOldCredentialElements);
+}
+
 }  // namespace
 
 RegisterKey user_register(std::string_view name) { return RegisterKey(kUserRegisterPrefix).append(name); }
@@ -91,11 +104,15 @@ std::optional<std::string_view> user_of_register(std::string_view key) {
 RegisterValue encode_user_record(const UserRecord& record) {
     RegisterValue value;
     MsgpackWriter writer(value);
-    writer.array(kRecordElements);
+    const bool has_old = record.user && record.user->has_old_credential();
+    writer.array(kRecordElements + (has_old ? kOldCredentialElements : 0));
     writer.uint(kUserFormat);
     writer.uint(record.revision);
     writer.uint(record.change_id);
     record.user ? write_stored_user(writer, *record.user) : writer.nil();
+    if (!has_old) return value;
+    write_stored_key(writer, record.user->old_key);
+    codec::write_value(writer, record.user->old_password);
     return value;
 }
 
@@ -106,7 +123,7 @@ std::optional<UserRecord> decode_user_record(ByteView bytes) {
     const bool is_valid = reader.read_array(size) && size >= kRecordElements && reader.uint() == kUserFormat &&
                           reader.read_uint(record.revision) && reader.read_uint(record.change_id) &&
                           (reader.nil() || read_stored_user(reader, record.user.emplace())) &&
-                          reader.skip(size - kRecordElements);
+                          read_old_credential(reader, size - kRecordElements, record.user);
     if (!is_valid) return std::nullopt;
     return record;
 }
@@ -134,7 +151,10 @@ std::optional<KeyClaim> decode_key_claim(ByteView bytes) {
 }
 
 UserInfo describe_user(std::string_view name, const User& user) {
-    return {std::string(name), user.key ? to_z85(*user.key) : "", !user.password.empty(), user.quota, user.permissions};
+    return {std::string(name),        user.key ? to_z85(*user.key) : "",
+            !user.password.empty(),   user.quota,
+            user.permissions,         {},
+            user.has_old_credential()};
 }
 
 }  // namespace sedge::node

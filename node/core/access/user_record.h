@@ -23,6 +23,11 @@ struct User {
     Quota quota{};
     std::vector<Permission> permissions{};  // sorted, without duplicates
     UserId id = kUnnumberedUser;
+    // Valid beside the present ones, with the same `credential` and login; see AlterUserRequest::keeps_old.
+    std::optional<PublicKey> old_key{};
+    std::vector<ScramVerifier> old_password{};
+
+    bool has_old_credential() const { return old_key || !old_password.empty(); }
     bool operator==(const User&) const = default;
 };
 

@@ -67,6 +67,8 @@ void UserService::on_edit(Now now, const ConnectionId& from, std::uint64_t corre
             {ErrorCode::invalid_config, "this is the key of the mesh or of its admin; a user needs a key of its own"});
     }
     Status status = check_mesh(now);
+    if (status.ok() && edit->keeps_old == true)
+        status = cluster_.check_level(kFeatureLevel5, "keep an old key or password");
     if (status.ok()) status = check_capacity(now, *edit);
     if (!status.ok()) return responder_.reject(from, correlation_id, std::move(status));
     time_revocation(now, *edit);

@@ -74,6 +74,11 @@ PasswordChecker::ProofVerdict PasswordChecker::judge_proof(const Attempt& attemp
 PasswordMemory::Guess PasswordChecker::guess_of(const Attempt& attempt) const {
     PasswordMemory::Guess guess{attempt.user, limiter_key_of(attempt.host),
                                 attempt.login ? attempt.login->principal.credential : 0};
+    // A login outlives a change that keeps the old password, but what is remembered of it must not.
+    if (attempt.login && !attempt.login->old_password.empty()) {
+        guess.credential = ~guess.credential;
+        guess.right_passwords = 2;
+    }
     const std::string text =
         formatted("{} {} {}{}", guess.credential, attempt.user.size(), attempt.user, attempt.password);
     std::array<unsigned char, EVP_MAX_MD_SIZE> hash{};
@@ -92,7 +97,10 @@ std::optional<Verdict> PasswordChecker::recall(const PasswordMemory::Guess& gues
 
 Verdict PasswordChecker::hash(const Attempt& attempt, const PasswordMemory::Guess& guess) {
     const bool has_password = attempt.login && !attempt.login->password.empty();
-    const bool is_right = matches(attempt.password, has_password ? attempt.login->password.front() : decoy_verifier());
+    const bool is_right =
+        matches(attempt.password, has_password ? attempt.login->password.front() : decoy_verifier()) ||
+        (has_password && !attempt.login->old_password.empty() &&
+         matches(attempt.password, attempt.login->old_password.front()));
     const std::lock_guard lock(mutex_);
     memory_.on_hashed(coarse_monotonic_ms(), guess, is_right);
     return is_right ? Verdict::right : Verdict::wrong;

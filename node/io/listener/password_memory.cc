@@ -27,12 +27,13 @@ std::optional<PasswordMemory::Verdict> PasswordMemory::recall(std::uint64_t now_
     const auto known = right_.find(guess.user);
     if (known == right_.end() || known->second.credential != guess.credential)
         return is_host_throttled ? std::optional(Verdict::throttled) : std::nullopt;
-    if (known->second.digest == guess.digest) return Verdict::right;
+    if (known->second.digests.contains(guess.digest)) return Verdict::right;
     // A throttled host gets the same response for every name, and so cannot tell which users exist.
     if (is_host_throttled) {
         passwords_.by_user.on_failure(user_key_of(guess), now_ms);
         return Verdict::throttled;
     }
+    if (known->second.digests.size() < guess.right_passwords) return std::nullopt;
     remember_wrong(now_ms, guess);
     return Verdict::wrong;
 }
@@ -41,7 +42,9 @@ void PasswordMemory::on_hashed(std::uint64_t now_ms, const Guess& guess, bool is
     if (!is_right) return remember_wrong(now_ms, guess);
     // Only removed users can fill it. Their successors are hashed once more.
     if (right_.size() >= kMaxRemembered) right_.clear();
-    right_[guess.user] = {guess.credential, guess.digest};
+    Right& known = right_[guess.user];
+    if (known.credential != guess.credential) known = {guess.credential, {}};
+    known.digests.insert(guess.digest);
 }
 
 std::optional<std::uint64_t> PasswordMemory::admit_proof(std::uint64_t now_ms, const Guess& guess, bool is_right) {

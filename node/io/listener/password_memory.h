@@ -1,7 +1,7 @@
 // What a node remembers of the passwords that it has checked: the right ones, the wrong ones, and who guesses. Pure.
 //
 // A password appears here only as a digest, which its owner makes with a secret key from the user's name, the login's
-// credential and the password. A credential ends with the user or its password, so no entry is ever stale.
+// credential and the password. A credential ends with the user or its newest password, so no entry is ever stale.
 #pragma once
 
 #include <array>
@@ -33,6 +33,7 @@ class PasswordMemory {
         std::string host;              // or its network
         std::uint64_t credential = 0;  // 0 for an unknown user
         Digest digest{};
+        std::size_t right_passwords = 1;  // two while the user's old one holds
     };
 
     // nullopt if the password must be hashed.
@@ -47,7 +48,7 @@ class PasswordMemory {
   private:
     struct Right {
         std::uint64_t credential = 0;
-        Digest digest{};
+        std::set<Digest> digests;
     };
 
     struct Limiters {

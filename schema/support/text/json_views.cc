@@ -160,6 +160,7 @@ Json user_view(const UserInfo& user) {
         {"user", user.name},
         {"public_key", or_null(user.public_key)},
         {"has_password", user.has_password},
+        {"has_old_credential", user.has_old_credential},
         {"quota", {{"connections", quota.connections}, {"bytes_in", quota.bytes_in}, {"bytes_out", quota.bytes_out}}},
         {"permissions", array_of(user.permissions, permission_view)}};
 }

@@ -38,6 +38,18 @@ TEST_CASE("a remembered password ends with its credential", "[password_memory]")
     CHECK_FALSE(memory.recall(0, guess).has_value());
 }
 
+TEST_CASE("a user's second password is hashed, and a third one is not", "[password_memory]") {
+    PasswordMemory memory;
+    const auto guess = [](std::uint8_t password) { return PasswordMemory::Guess{"ann", "host", 7, {password}, 2}; };
+    for (const std::uint8_t right : {std::uint8_t{0}, std::uint8_t{1}}) {
+        CHECK_FALSE(memory.recall(0, guess(right)).has_value());
+        memory.on_hashed(0, guess(right), true);
+    }
+    CHECK(memory.recall(0, guess(0)) == PasswordVerdict::right);
+    CHECK(memory.recall(0, guess(1)) == PasswordVerdict::right);
+    CHECK(memory.recall(0, guess(2)) == PasswordVerdict::wrong);
+}
+
 TEST_CASE("beyond the limit a SCRAM verdict waits for its turn, right or wrong", "[password_memory]") {
     PasswordMemory memory;
     for (std::uint64_t i = 0; i < PasswordMemory::kUserBurst; ++i)
