@@ -379,7 +379,7 @@ void Node::create_loop() {
         clients_->on_node_removed();
         request_stop();  // a clean stop ends with status 0, so a service manager does not start the node again
     };
-    links_ = std::make_unique<LinkPort>(network_, broker_->links());
+    links_ = std::make_unique<LinkPort>(network_, broker_->links(), disk_free_bytes_);
     plain_->attach(*broker_);
     std::vector<ClientPort*> ports{pace_clients(), links_.get(), plain_.get()};
     for (const auto& each : listeners_) ports.push_back(each->attach(*broker_, directory_->identity().mesh_id));

@@ -110,6 +110,13 @@ groups:
         annotations:
           summary: "The hub misses the site {{ $labels.site }}. `sedge site describe {{ $labels.site }}` shows its last report."
 
+      - alert: SedgeSiteProblem
+        expr: max by (job, site) (sedge_site_problems) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The site {{ $labels.site }} reports problems. `sedge site describe {{ $labels.site }}` names them."
+
       - alert: SedgeLeadersFlapping
         expr: sum by (job) (changes(sedge_elections_total[30m])) > 10
         labels: {severity: warning}

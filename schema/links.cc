@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "schema/mqtt/topic_names.h"
 #include "schema/record_filter.h"
 #include "schema/remote/remote_rules.h"
 #include "schema/support/format.h"
@@ -62,35 +63,53 @@ Status check_link_patterns(const LinkDefinition& link) {
     return {};
 }
 
-Status check_link_template(const LinkDefinition& link) {
-    if (link.as.empty() || remote_kind_of(link) == RemoteKind::mqtt) return {};
-    const std::string shortest = link_target_topic(link, "t", kSampleMeshId);
-    if (link.as.size() > limits::kMaxTopicNameBytes || !check_topic_name(shortest).ok()) {
-        return bad_link("as: " + link_quote(link.as) +
+Status check_link_template(const LinkDefinition& link, bool is_pull) {
+    const bool has_own = is_pull && !link.pull_as.empty();
+    const std::string &text = has_own ? link.pull_as : link.as, option = has_own ? "pull-as: " : "as: ";
+    if (has_own && remote_kind_of(link) == RemoteKind::mqtt)
+        return bad_link("pull-as: the rules choose the topics for what a link pulls from MQTT");
+    if (text.empty() || remote_kind_of(link) == RemoteKind::mqtt) return {};
+    const std::string shortest = link_target_topic(link, "t", kSampleMeshId, is_pull);
+    if (text.size() > limits::kMaxTopicNameBytes || !check_topic_name(shortest).ok()) {
+        return bad_link(option + link_quote(text) +
                         " does not give a topic's name; it may have the characters a-z A-Z 0-9 . _ - and the "
                         "placeholders {topic}, {link} and {mesh}, as in 'oslo.{topic}'");
     }
-    if (shortest.starts_with("__")) return bad_link("as: names that begin with '__' are for internal topics");
-    for (const auto* patterns : {&link.push, &link.pull}) {
-        for (const std::string& each : *patterns) {
-            if (link_target_topic(link, each, kSampleMeshId).size() <= limits::kMaxTopicNameBytes) continue;
-            return bad_link("as: the new name of " + link_quote(each) + " has more than 249 characters");
-        }
+    if (shortest.starts_with("__")) return bad_link(option + "names that begin with '__' are for internal topics");
+    for (const std::string& each : is_pull ? link.pull : link.push) {
+        if (link_target_topic(link, each, kSampleMeshId, is_pull).size() > limits::kMaxTopicNameBytes)
+            return bad_link(option + "the new name of " + link_quote(each) + " has more than 249 characters");
     }
     return {};
 }
 
+Status check_key_prefix(const LinkDefinition& link) {
+    const std::string& prefix = link.key_prefix;
+    if (prefix.empty()) return {};
+    if (remote_kind_of(link) != RemoteKind::sedge)
+        return bad_link("key-prefix: only a link to another mesh has one; for MQTT, --as is the prefix");
+    if (!prefix.ends_with('/') || prefix.size() > limits::kMaxKeyPrefixBytes || !mqtt::is_topic_name(prefix) ||
+        prefix.starts_with('$'))
+        return bad_link(
+            formatted("key-prefix: {} must end with '/', as in 'oslo/', and have at most {} bytes, no "
+                      "wildcard and no '$' at its start",
+                      link_quote(prefix), limits::kMaxKeyPrefixBytes));
+    const Status status = check_key_filters(link_source_keys(link, true));
+    return status.ok() ? status : bad_link("keys: " + status.message);
+}
+
 // A template that renames in both directions would make a new topic of each copy, without end.
 Status check_link_loop(const LinkDefinition& link) {
-    if (link.as.find(kTopicPlaceholder) == std::string::npos || link.as == kTopicPlaceholder ||
-        remote_kind_of(link) == RemoteKind::mqtt)
-        return {};
+    const std::string round_trip =
+        link_target_topic(link, link_target_topic(link, "*", kSampleMeshId), kSampleMeshId, true);
+    if (!round_trip.contains('*') || round_trip == "*") return {};
     for (const std::string& pattern : link.push) {
         std::string name = pattern;
         std::ranges::replace(name, '*', 't');
         bool comes_back = true;
         for (const auto* next : {&link.pull, &link.push, &link.pull}) {
-            name = link_target_topic(link, name.substr(0, limits::kMaxTopicNameBytes), kSampleMeshId);
+            name =
+                link_target_topic(link, name.substr(0, limits::kMaxTopicNameBytes), kSampleMeshId, next == &link.push);
             comes_back = comes_back && link_matches(*next, name);
         }
         if (comes_back) {
@@ -136,7 +155,8 @@ Status check_link_name(std::string_view name) {
 Status check_link(const LinkDefinition& link) {
     for (const Status& status :
          {check_link_name(link.name), check_link_remotes(link.remotes), check_link_patterns(link),
-          check_link_template(link), check_link_loop(link), check_link_priorities(link), check_link_keys(link)}) {
+          check_link_template(link, false), check_link_template(link, true), check_key_prefix(link),
+          check_link_loop(link), check_link_priorities(link), check_link_keys(link)}) {
         if (!status.ok()) return status;
     }
     if (link.rate != 0 && link.rate < limits::kMinLinkRate) {
@@ -160,10 +180,12 @@ Status check_link(const LinkDefinition& link) {
     return {};
 }
 
-std::string link_target_topic(const LinkDefinition& link, std::string_view source, std::string_view source_mesh_id) {
-    if (link.as.empty() || remote_kind_of(link) == RemoteKind::mqtt) return std::string(source);
+std::string link_target_topic(const LinkDefinition& link, std::string_view source, std::string_view source_mesh_id,
+                              bool is_pull) {
+    const std::string& text = is_pull && !link.pull_as.empty() ? link.pull_as : link.as;
+    if (text.empty() || remote_kind_of(link) == RemoteKind::mqtt) return std::string(source);
     std::string target;
-    for (std::string_view rest = link.as; !rest.empty();) {
+    for (std::string_view rest = text; !rest.empty();) {
         if (rest.starts_with(kTopicPlaceholder)) {
             target += source;
             rest.remove_prefix(kTopicPlaceholder.size());
@@ -179,6 +201,13 @@ std::string link_target_topic(const LinkDefinition& link, std::string_view sourc
         }
     }
     return target;
+}
+
+std::vector<std::string> link_source_keys(const LinkDefinition& link, bool is_pull) {
+    if (!is_pull || link.key_prefix.empty()) return link.keys;
+    std::vector<std::string> keys = link.keys.empty() ? std::vector<std::string>{"#"} : link.keys;
+    for (std::string& each : keys) each.insert(0, link.key_prefix);
+    return keys;
 }
 
 std::uint32_t link_priority(const LinkDefinition& link, std::string_view source) {

@@ -33,6 +33,7 @@ inline constexpr std::uint32_t kMaxLinkPriority = 1'000;
 inline constexpr std::uint64_t kMinLinkKeepAliveMs = 1'000, kMaxLinkKeepAliveMs = 43'200'000;
 inline constexpr std::uint64_t kMinLinkEveryMs = 100, kMaxLinkEveryMs = 86'400'000;
 inline constexpr std::size_t kMaxLinkStarts = 1'000;  // in each list of a LinkMemory
+inline constexpr std::size_t kMaxKeyPrefixBytes = 128;
 }  // namespace limits
 
 // The priority of the source topics that a name or a pattern matches.
@@ -106,12 +107,19 @@ struct LinkDefinition {
     std::uint64_t keep_alive_ms = 0;  // how often an idle link tests its line; 0: the default
     LinkMemory memory{};              // set by the mesh
     std::uint64_t every_ms = 0;       // records are gathered for so long; 0: they go at once
+    // Ends with '/'. It is added to pushed keys, and required of pulled keys and taken off them. `keys` do not have it.
+    std::string key_prefix{};
+    std::string pull_as{};  // takes the place of `as` for pulled topics, unless it is empty
 
     bool operator==(const LinkDefinition&) const = default;
 };
 
 inline RemoteKind remote_kind_of(const LinkDefinition& link) {
     return link.remotes.empty() ? RemoteKind::sedge : split_remote(link.remotes.front()).kind;
+}
+// A node of release 0.4 would ignore these fields.
+inline bool needs_feature_level_5(const LinkDefinition& link) {
+    return !link.key_prefix.empty() || !link.pull_as.empty();
 }
 // True if create_link is sent as "create_extended_link".
 inline bool is_extended(const LinkDefinition& link) {
@@ -124,7 +132,13 @@ Status check_link(const LinkDefinition& link);
 Status check_link_name(std::string_view name);
 // The name at the receiver of the topic `source`: `link.as` with "{topic}", "{link}" and "{mesh}" (the source's mesh
 // id) replaced, or `source` if there is no template. The result may be too long for a topic, so the caller checks it.
-std::string link_target_topic(const LinkDefinition& link, std::string_view source, std::string_view source_mesh_id);
+std::string link_target_topic(const LinkDefinition& link, std::string_view source, std::string_view source_mesh_id,
+                              bool is_pull = false);
+// The filters for the keys as the source has them. Empty: all.
+std::vector<std::string> link_source_keys(const LinkDefinition& link, bool is_pull);
+inline bool copies_same_keys(const LinkDefinition& one, const LinkDefinition& other) {
+    return one.keys == other.keys && one.key_prefix == other.key_prefix;
+}
 // The priority of the first of `topic_priorities` that matches, or else the link's.
 std::uint32_t link_priority(const LinkDefinition& link, std::string_view source);
 // True if a name or a pattern of `patterns` matches `topic`.
@@ -209,6 +223,9 @@ struct CreateLinkRequest {
     std::string_view secret_key{};  // Z85; the other half of link.public_key
     bool replace = false;           // replaces a link of this name in one step, so that no hold on retention lapses
     LinkCredentials credentials{};  // with an invitation the mesh makes the link's identity
+    // These two need feature level 5.
+    bool keeps_secrets = false;  // the link that it replaces provides the key and the credentials that are not given
+    bool check_only = false;     // the response is as usual, but nothing is stored
 };
 
 // "alter_link": changes what is given.

@@ -144,6 +144,7 @@ struct ClusterInfoResponse {
     std::uint64_t voter_set = 0;           // counts the changes of who votes
     std::uint32_t voters = 0;              // how many vote; some may be of nodes that nobody knows any more
     std::vector<std::string> next_voters{};  // a change is under way: the nodes that are to vote. Else empty
+    std::uint32_t feature_level = 0;         // that all nodes understand; 0: the node is of release 0.4
 };
 
 struct HealthProblem {

@@ -8,6 +8,8 @@
 #include <string_view>
 #include <vector>
 
+#include "schema/status.h"
+
 namespace sedge {
 
 namespace limits {
@@ -15,6 +17,23 @@ inline constexpr std::size_t kMaxSites = 4'000;  // and as many expectations
 inline constexpr std::size_t kMaxReportedProblems = 16;
 inline constexpr std::uint64_t kMaxSiteWithinMs = 366ULL * 24 * 3'600'000;
 }  // namespace limits
+
+// The one notice that counts as a problem at the hub, since nobody reads the site's own health.
+inline constexpr std::string_view kCertificateExpiring = "certificate_expiring";
+
+// How large a site is, and what it uses.
+struct SiteUsage {
+    std::uint32_t boxes = 0, living_boxes = 0;      // 0 boxes: the site's release reports none of this
+    std::uint32_t devices = 0, absent_devices = 0;  // MQTT clients that are connected; that are away with a session
+    std::uint64_t waiting_messages = 0;             // for the absent ones
+    std::uint64_t disk_free_bytes = 0;              // of the box that runs the links
+    std::uint64_t wire_bytes = 0;                   // of the links, since that box has begun to run them
+    // The hub sets these: a month of its clock, counted from 1970, and by how much `wire_bytes` has grown in it.
+    std::uint32_t month = 0;
+    std::uint64_t month_bytes = 0;
+
+    bool operator==(const SiteUsage&) const = default;
+};
 
 // Of all links that the site has to the hub with one identity. The backlog is that of their pushes.
 struct SiteReport {
@@ -26,6 +45,7 @@ struct SiteReport {
     std::uint64_t lag_records = 0, lag_bytes = 0, gap_records = 0;
     // By the hub's wall clock: the hub has all that the site has stored before, apart from gaps. 0: not known.
     std::uint64_t complete_until_ms = 0;
+    SiteUsage usage{};
     bool operator==(const SiteReport&) const = default;
 };
 
@@ -66,6 +86,9 @@ struct SiteExpectation {
     std::uint64_t within_ms = 0;
     bool operator==(const SiteExpectation&) const = default;
 };
+
+// bad_request, with the rule that it breaks.
+Status check_expectation(const SiteExpectation& expectation);
 
 // "expect_sites": adds the expectation, or replaces the one with the same pattern.
 struct ExpectSitesRequest {

@@ -84,6 +84,7 @@ struct ZmqEntryInfo {
 struct AddZmqEntryRequest {
     ZmqDefinition entry;
     bool replace = false;
+    bool check_only = false;  // the response is as usual, but nothing is stored; needs feature level 5
 };
 
 // "restore_zmq_entry": adds an entry, paused if it connects. An entry that the mesh has already stays as it is.

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "schema/limits.h"
+#include "schema/mqtt/retained_record.h"
 #include "schema/support/to_size.h"
 #include "schema/support/utf8.h"
 #include "schema/topics/shipped_source.h"
@@ -89,10 +90,11 @@ class PieceGatherer {
                 continue;
             }
             if (offset >= rules_.until) break;
-            if (!rules_.keys.matches(record_.key)) continue;
+            if (!rules_.keys.matches(record_.key) || !change_key()) continue;
             if (builder_.empty()) base_ = end_ = offset;
-            const bool fits = plain_bytes() + cursor.bytes().size() <= max_plain_bytes_ &&
-                              offset - base_ < limits::kMaxRecordsPerBatch;
+            const bool fits =
+                plain_bytes() + cursor.bytes().size() + 2 * rules_.rekeying.added.size() <= max_plain_bytes_ &&
+                offset - base_ < limits::kMaxRecordsPerBatch;
             if (!builder_.empty() && !fits) return false;
             // zstd would hold up the event loop of a small box for seconds.
             if (rules_.codec == Codec::zstd && cursor.bytes().size() > limits::kMaxRecordBytes)
@@ -104,6 +106,19 @@ class PieceGatherer {
             pass_line();
         }
         if (!cursor.status().ok()) return cursor.status();
+        return true;
+    }
+
+    bool change_key() {
+        if (rules_.rekeying.empty()) return true;
+        std::optional<std::string> key = rules_.rekeying.of(as_text(record_.key.value_or(ByteView())));
+        if (!key) return false;
+        changed_key_ = std::move(*key);
+        record_.key = changed_key_.empty() ? std::nullopt : std::optional(as_bytes(changed_key_));
+        const auto header = std::ranges::find(record_.headers, mqtt::kResponseTopicHeader, &RecordHeader::name);
+        if (header == record_.headers.end()) return true;
+        if (std::optional<std::string> topic = rules_.rekeying.of(as_text(header->value)))
+            header->value = as_bytes(changed_response_topic_ = std::move(*topic));
         return true;
     }
 
@@ -156,6 +171,7 @@ class PieceGatherer {
     Buffer scratch_;
     RecordView record_;
     std::deque<std::string> repaired_names_;
+    std::string changed_key_, changed_response_topic_;
 };
 
 void append_hole(Offset from, Offset end, Epoch epoch, Buffer& out) {

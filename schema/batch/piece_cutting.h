@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "schema/batch/batch_assembly.h"
@@ -20,6 +21,19 @@ inline constexpr std::size_t kMaxPlainPieceBytes = 2U << 20;
 // "zstd", "lz4" or "none".
 std::optional<Codec> piece_codec(std::string_view name);
 
+// What a link's key prefix does to a record's key, and to its MQTT response topic.
+struct Rekeying {
+    std::string_view removed{}, added{};
+
+    bool empty() const { return removed.empty() && added.empty(); }
+    Rekeying reversed() const { return {added, removed}; }
+    // nullopt if the key does not begin with `removed`.
+    std::optional<std::string> of(std::string_view key) const {
+        if (!key.starts_with(removed)) return std::nullopt;
+        return std::string(added).append(key.substr(removed.size()));
+    }
+};
+
 struct CutRules {
     // Of a piece's body after compression. A single record may exceed it.
     std::size_t max_bytes = 0;
@@ -34,6 +48,8 @@ struct CutRules {
     Offset until{UINT64_MAX};
     // Records with other keys are left out.
     KeyMatcher keys{};
+    // Applies after `keys`. Records to which it does not apply are left out. An empty key counts as none.
+    Rekeying rekeying{};
 };
 
 // Consecutive records of one leader epoch and one origin.

@@ -95,7 +95,9 @@ inline constexpr auto kFields<LinkDefinition> = Table{required("name", &LinkDefi
                                                       optional("remote", &LinkDefinition::remote),
                                                       optional("keep_alive_ms", &LinkDefinition::keep_alive_ms),
                                                       optional("memory", &LinkDefinition::memory),
-                                                      optional("every_ms", &LinkDefinition::every_ms)};
+                                                      optional("every_ms", &LinkDefinition::every_ms),
+                                                      optional("key_prefix", &LinkDefinition::key_prefix),
+                                                      optional("pull_as", &LinkDefinition::pull_as)};
 
 template <>
 inline constexpr auto kFields<LinkStall> =
@@ -145,9 +147,12 @@ inline constexpr auto kFields<LinkStatus> = Table{required("id", &LinkStatus::id
                                                   optional("monthly_wire_bytes", &LinkStatus::monthly_wire_bytes)};
 
 template <>
-inline constexpr auto kFields<CreateLinkRequest> =
-    Table{required("link", &CreateLinkRequest::link), optional("secret_key", &CreateLinkRequest::secret_key),
-          optional("replace", &CreateLinkRequest::replace), optional("credentials", &CreateLinkRequest::credentials)};
+inline constexpr auto kFields<CreateLinkRequest> = Table{required("link", &CreateLinkRequest::link),
+                                                         optional("secret_key", &CreateLinkRequest::secret_key),
+                                                         optional("replace", &CreateLinkRequest::replace),
+                                                         optional("credentials", &CreateLinkRequest::credentials),
+                                                         optional("keeps_secrets", &CreateLinkRequest::keeps_secrets),
+                                                         optional("check_only", &CreateLinkRequest::check_only)};
 
 template <>
 inline constexpr auto kFields<AlterLinkRequest> =

@@ -21,6 +21,9 @@ inline constexpr std::array kMeshApis{
 };
 
 template <>
+inline constexpr auto kFields<HelloRequest> = Table{optional("site_mesh", &HelloRequest::site_mesh)};
+
+template <>
 inline constexpr auto kFields<HelloResponse> = Table{optional("bytes_in", &HelloResponse::bytes_in),
                                                      optional("bytes_out", &HelloResponse::bytes_out),
                                                      always("min_version", &HelloResponse::min_version),
@@ -40,9 +43,12 @@ inline constexpr auto kFields<NodeInfo> =
 
 template <>
 inline constexpr auto kFields<ClusterInfoResponse> =
-    Table{always("mesh_id", &ClusterInfoResponse::mesh_id), always("nodes", &ClusterInfoResponse::nodes),
-          always("voter_set", &ClusterInfoResponse::voter_set), always("voters", &ClusterInfoResponse::voters),
-          always("next_voters", &ClusterInfoResponse::next_voters)};
+    Table{always("mesh_id", &ClusterInfoResponse::mesh_id),
+          always("nodes", &ClusterInfoResponse::nodes),
+          always("voter_set", &ClusterInfoResponse::voter_set),
+          always("voters", &ClusterInfoResponse::voters),
+          always("next_voters", &ClusterInfoResponse::next_voters),
+          optional("feature_level", &ClusterInfoResponse::feature_level)};
 
 template <>
 inline constexpr auto kFields<HealthProblem> =

@@ -13,9 +13,20 @@ inline constexpr std::array kSiteApis{
     api<ListSitesRequest, SitesResponse>("list_sites").since(2).read_only(),
 };
 
-// The mesh's registers hold these three in this form, too.
+// The mesh's registers hold these four in this form, too.
 template <>
 inline constexpr auto kColumns<SiteExpectation> = Table{&SiteExpectation::pattern, &SiteExpectation::within_ms};
+
+template <>
+inline constexpr auto kColumns<SiteUsage> = Table{&SiteUsage::boxes,
+                                                  &SiteUsage::living_boxes,
+                                                  &SiteUsage::devices,
+                                                  &SiteUsage::absent_devices,
+                                                  &SiteUsage::waiting_messages,
+                                                  &SiteUsage::disk_free_bytes,
+                                                  &SiteUsage::wire_bytes,
+                                                  &SiteUsage::month,
+                                                  &SiteUsage::month_bytes};
 
 template <>
 inline constexpr auto kFields<SiteReport> =
@@ -28,7 +39,8 @@ inline constexpr auto kFields<SiteReport> =
           optional("lag_records", &SiteReport::lag_records),
           optional("lag_bytes", &SiteReport::lag_bytes),
           optional("gap_records", &SiteReport::gap_records),
-          optional("complete_until_ms", &SiteReport::complete_until_ms)};
+          optional("complete_until_ms", &SiteReport::complete_until_ms),
+          optional("usage", &SiteReport::usage)};
 
 template <>
 inline constexpr auto kFields<SiteInfo> = Table{required("name", &SiteInfo::name),

@@ -46,7 +46,8 @@ inline constexpr auto kFields<ZmqEntryInfo> =
 
 template <>
 inline constexpr auto kFields<AddZmqEntryRequest> =
-    Table{required("entry", &AddZmqEntryRequest::entry), optional("replace", &AddZmqEntryRequest::replace)};
+    Table{required("entry", &AddZmqEntryRequest::entry), optional("replace", &AddZmqEntryRequest::replace),
+          optional("check_only", &AddZmqEntryRequest::check_only)};
 
 template <>
 inline constexpr auto kFields<RestoreZmqEntryRequest> = Table{required("entry", &RestoreZmqEntryRequest::entry)};

@@ -8,7 +8,7 @@
 namespace sedge {
 
 inline constexpr auto kCommandVariables =
-    std::to_array<std::string_view>({"SEDGE_NODES", "SEDGE_MESH_KEY", "SEDGE_IDENTITY"});
+    std::to_array<std::string_view>({"SEDGE_NODES", "SEDGE_MESH_KEY", "SEDGE_IDENTITY", "SEDGE_PROFILE"});
 
 // A unit test compares this list with sedged's table of options.
 inline constexpr auto kDaemonVariables = std::to_array<std::string_view>({

@@ -21,7 +21,7 @@ void RequestDispatcher::on_request(Now now, const ConnectionId& from, InboundMes
     auto decoded = decode_request(message.bytes(0));
     if (const auto* error = std::get_if<RequestError>(&decoded)) return reject_undecodable(from, *error);
     auto& request = std::get<Request>(decoded);
-    to_.sites.on_any_request(now, from);
+    if (!to_.sites.admit(now, from, request)) return;
     // This comes first, because a forwarded request does not carry the principal.
     if (!authorizer_.admit(from, request, message)) return;
     if (!facts_.add_to(from, request.body)) return route_or_serve(now, from, request, message);

@@ -120,7 +120,7 @@ std::vector<Permission> named_by(const LinkDefinition& link) {
     std::vector<std::string> topics = link.push;
     for (const std::string& each : link.pull) {
         if (remote_kind_of(link) != RemoteKind::mqtt)
-            topics.push_back(link_target_topic(link, each, "*"));
+            topics.push_back(link_target_topic(link, each, "*", true));
         else
             named.push_back(
                 {{}, ResourceKind::topic, "*", (link.push.empty() ? mqtt_prefix_of(link, "+") : "") + each});

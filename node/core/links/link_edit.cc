@@ -22,16 +22,18 @@ bool may_share_topics(const std::vector<std::string>& one, const std::vector<std
 Status check_shared_cursors(const LinkDefinition& link, const LinkRegister& value) {
     for (const StoredLink& each : value.links) {
         const LinkDefinition& other = each.definition;
-        const bool has_same_target = other.as == link.as && link.as.find("{link}") == std::string::npos &&
-                                     std::ranges::find_first_of(link.remotes, other.remotes) != link.remotes.end();
-        if (other.name == link.name || !has_same_target || remote_kind_of(link) == RemoteKind::mqtt) continue;
+        const bool has_same_remote = std::ranges::find_first_of(link.remotes, other.remotes) != link.remotes.end();
+        if (other.name == link.name || !has_same_remote || remote_kind_of(link) == RemoteKind::mqtt) continue;
+        const auto shares = [&](bool is_pull) {
+            return link_target_topic(link, "*", "+", is_pull) == link_target_topic(other, "*", "+", is_pull) &&
+                   may_share_topics(is_pull ? link.pull : link.push, is_pull ? other.pull : other.push);
+        };
         // Kafka lets only one writer have a cursor.
-        if (remote_kind_of(link) == RemoteKind::kafka && may_share_topics(link.push, other.push))
+        if (remote_kind_of(link) == RemoteKind::kafka && shares(false))
             return {
                 ErrorCode::invalid_config,
                 "link '" + other.name + "' pushes the same topics to the same place; replace that link, or use --as"};
-        if (other.keys == link.keys) continue;
-        if (!may_share_topics(link.push, other.push) && !may_share_topics(link.pull, other.pull)) continue;
+        if (copies_same_keys(other, link) || (!shares(false) && !shares(true))) continue;
         return {ErrorCode::invalid_config,
                 "link '" + other.name +
                     "' copies the same topics to the same place with other keys, and each link "
@@ -164,7 +166,8 @@ Result<LinkResponse> put_link(const LinkEdit& edit, const LinkKeyring& keyring, 
         if (!can_run && !repeated.remote.user.empty()) repeated.public_key = old->definition.public_key;
         const bool is_same =
             repeated == old->definition && (!can_run || keyring.credentials_of(link) == keyring.credentials_of(*old));
-        if (is_same && can_run && !old->awaits_resume) return LinkResponse{old->definition, false};
+        link.awaits_resume = old->awaits_resume && link.definition.paused;
+        if (is_same && can_run && link.awaits_resume == old->awaits_resume) return LinkResponse{old->definition, false};
         if (!is_same && !replaces) {
             return Status{ErrorCode::link_exists, "link '" + edit.name + "' exists already, with another definition"};
         }

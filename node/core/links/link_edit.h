@@ -24,6 +24,7 @@ struct LinkEdit {
     // Of note:
     std::uint64_t noted_id = 0;
     LinkMemory noted{};
+    bool is_check = false;  // see CreateLinkRequest::check_only
 };
 
 // Changes `value` only if the response says so.

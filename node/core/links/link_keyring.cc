@@ -72,6 +72,32 @@ LinkCredentials LinkKeyring::credentials_of(const StoredLink& link) const {
     return codec::read_value(reader, credentials) ? credentials : LinkCredentials{};
 }
 
+Status LinkKeyring::keep_secrets(const StoredLink& old, CreateLinkRequest& request, std::string& key_text) const {
+    LinkDefinition& link = request.link;
+    LinkCredentials& given = request.credentials;
+    const bool gives_key = !request.secret_key.empty() || !given.invitation_key.empty();
+    if (!can_run(old) && !gives_key && given == LinkCredentials{})
+        return {ErrorCode::invalid_config, unreadable_secret_text(old)};
+    if (!can_run(old) || remote_kind_of(link) != remote_kind_of(old.definition)) return {};
+    const LinkCredentials kept = credentials_of(old);
+    const bool has_moved = link.remotes != old.definition.remotes || link.remote.proxy != old.definition.remote.proxy;
+    for (const auto field : {&LinkCredentials::password, &LinkCredentials::proxy_password}) {
+        if (!(given.*field).empty() || (kept.*field).empty()) continue;
+        if (has_moved) return unusable_secret("a stored password is not sent to another address; give it again");
+        given.*field = kept.*field;
+    }
+    for (const auto field : {&LinkCredentials::ca, &LinkCredentials::certificate, &LinkCredentials::key}) {
+        if ((given.*field).empty()) given.*field = kept.*field;
+    }
+    if (gives_key || old.definition.public_key.empty()) return {};
+    link.remote_mesh_key = old.definition.remote_mesh_key;
+    given.invitation_key = kept.invitation_key;
+    // keep_enrolment() provides the key of a link with an invitation.
+    link.public_key = kept.invitation_key.empty() ? old.definition.public_key : "";
+    if (kept.invitation_key.empty()) request.secret_key = key_text = to_z85(unseal(old).value_or(CurveKey{}));
+    return {};
+}
+
 bool LinkKeyring::exposes_secret(const StoredLink& link) const {
     if (std::ranges::none_of(link.secrets, is_unsealed_copy)) return false;
     const LinkCredentials credentials = credentials_of(link);

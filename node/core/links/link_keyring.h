@@ -30,6 +30,8 @@ class LinkKeyring {
     // nullopt if the link has no secret key, or this node can open no copy.
     std::optional<CurveKey> unseal(const StoredLink& link) const;
     LinkCredentials credentials_of(const StoredLink& link) const;
+    // See CreateLinkRequest::keeps_secrets. The request may then refer to `key_text`.
+    Status keep_secrets(const StoredLink& old, CreateLinkRequest& request, std::string& key_text) const;
     bool can_run(const StoredLink& link) const { return link.secrets.empty() || unseal(link); }
     // True if the link has a key or a password, and the mesh stores it as it is.
     bool exposes_secret(const StoredLink& link) const;

@@ -73,7 +73,8 @@ std::optional<RegisterValue> LinkProposer::change(Proposal& proposal, const Regi
                               "made; see `sedge link list`"});
     }
     Result<LinkResponse> result = apply_link_edit(proposal.edit, keyring_, *value);
-    if (!result.ok() || (!result->changed && proposal.edit.paused != false)) return decline(std::move(result));
+    if (!result.ok() || proposal.edit.is_check || (!result->changed && proposal.edit.paused != false))
+        return decline(std::move(result));
     value->count_change(proposal.change_id);
     proposal.sent_revision = std::min(proposal.sent_revision.value_or(UINT64_MAX), value->revision);
     proposal.if_chosen = std::move(result).value();
@@ -87,7 +88,7 @@ void LinkProposer::finish(const Handle& proposal, Result<LinkResponse> result) {
     const ConnectionId& client = proposal->from;
     responder_.accounts().end_wait(client);
     if (!result.ok()) return responder_.reject(client, proposal->correlation_id, result.status());
-    if (result->changed && proposal->edit.kind != LinkEdit::Kind::note) {
+    if (result->changed && !proposal->edit.is_check && proposal->edit.kind != LinkEdit::Kind::note) {
         remarks_.push_back({.event = "link_changed",
                             .reason = {},
                             .is_warning = false,

@@ -56,7 +56,7 @@ std::string link_endpoint_of(std::string_view remote) {
 
 LinkService::LinkService(const CoreContext& context, OwnRequests& requests, Responder& responder, WriteQueue& writes,
                          const Cluster& cluster, const VoterManager& voters, const LinkKeyring& keyring,
-                         LinkProposer& proposer)
+                         const LinkDirectory& directory, LinkProposer& proposer)
     : options_(context.options),
       catalogue_(context.catalogue),
       requests_(requests),
@@ -65,20 +65,31 @@ LinkService::LinkService(const CoreContext& context, OwnRequests& requests, Resp
       cluster_(cluster),
       voters_(voters),
       keyring_(keyring),
+      directory_(directory),
       proposer_(proposer) {}
 
-void LinkService::on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id,
-                             const CreateLinkRequest& request) {
+Result<StoredLink> LinkService::seal_checked(Now now, CreateLinkRequest request) {
+    std::string kept_key;
+    if (const StoredLink* old = request.keeps_secrets ? directory_.value().find(request.link.name) : nullptr) {
+        if (Status status = keyring_.keep_secrets(*old, request, kept_key); !status.ok()) return status;
+    }
     Status status = check_link(request.link);
+    if (status.ok() && needs_feature_level_5(request.link))
+        status = cluster_.check_level(kFeatureLevel5, "run a link with --key-prefix or --pull-as");
     if (status.ok()) status = check_link_credentials(request.link, request.credentials);
     if (status.ok()) status = check_remotes(request.link);
     if (status.ok()) status = check_capacity(now);
-    if (!status.ok()) return responder_.reject(from, correlation_id, std::move(status));
-    Result<StoredLink> link = keyring_.seal(request);
+    return status.ok() ? keyring_.seal(request) : status;
+}
+
+void LinkService::on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id,
+                             const CreateLinkRequest& request) {
+    Result<StoredLink> link = seal_checked(now, request);
     if (!link.ok()) return responder_.reject(from, correlation_id, link.status());
     const LinkEdit::Kind kind = request.replace ? LinkEdit::Kind::replace : LinkEdit::Kind::create;
     LinkEdit edit{kind, request.link.name, std::move(link).value()};
     edit.link.definition.memory = {options_.mesh_id};
+    edit.is_check = request.check_only;
     if (request.link.from_end && !request.link.push.empty())
         return read_ends(now, from, correlation_id, std::move(edit));
     propose(now, from, correlation_id, std::move(edit));

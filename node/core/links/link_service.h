@@ -14,7 +14,8 @@ namespace sedge::node {
 class LinkService {
   public:
     LinkService(const CoreContext& context, OwnRequests& requests, Responder& responder, WriteQueue& writes,
-                const Cluster& cluster, const VoterManager& voters, const LinkKeyring& keyring, LinkProposer& proposer);
+                const Cluster& cluster, const VoterManager& voters, const LinkKeyring& keyring,
+                const LinkDirectory& directory, LinkProposer& proposer);
 
     void on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id, const CreateLinkRequest& request);
     void on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id, const AlterLinkRequest& request);
@@ -23,6 +24,7 @@ class LinkService {
     void on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id, const RestoreLinkRequest& request);
 
   private:
+    Result<StoredLink> seal_checked(Now now, CreateLinkRequest request);
     // Reads where the pushed partitions end, and then proposes.
     void read_ends(Now now, const ConnectionId& from, std::uint64_t correlation_id, LinkEdit edit);
     void propose(Now now, const ConnectionId& from, std::uint64_t correlation_id, LinkEdit edit);
@@ -38,6 +40,7 @@ class LinkService {
     const Cluster& cluster_;
     const VoterManager& voters_;
     const LinkKeyring& keyring_;
+    const LinkDirectory& directory_;
     LinkProposer& proposer_;
 };
 

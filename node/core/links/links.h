@@ -26,7 +26,7 @@ class Links final : public Part, public ProblemSource {
           keyring_(context.options.security),
           directory_(context.lifecycle, cluster),
           proposer_(context.options, responder, writes, cluster, users, keyring_, directory_, context.remarks),
-          edits_(context, requests, responder, writes, cluster, voters, keyring_, proposer_),
+          edits_(context, requests, responder, writes, cluster, voters, keyring_, directory_, proposer_),
           statuses_(directory_, sent),
           assignment_(context.options, context.lifecycle, cluster, keyring_, directory_, statuses_, losses,
                       context.remarks),

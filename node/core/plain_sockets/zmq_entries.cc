@@ -152,18 +152,20 @@ void ZmqEntries::add(Now now, const ConnectionId& from, std::uint64_t correlatio
     // On a full disk, the rest of the segment is kept for votes that matter more.
     if (status.ok()) status = writes_.ensure_capacity(now, kEmptyEntryBytes, RoomFor::records);
     if (!status.ok()) return responder_.reject(from, correlation_id, std::move(status));
-    propose(now, from, correlation_id, remark_on_entry("zmq_entry_added", request.entry.name, from),
-            [this, request, is_restore](ZmqRegister& value) -> Status {
-                std::vector<ZmqDefinition> others;
-                for (const StoredEntry& each : value.entries) {
-                    if (each.definition.name != request.entry.name) others.push_back(each.definition);
-                }
-                auto entry = check_(request.entry, others);
-                if (!entry.ok()) return entry.status();
-                return is_restore ? value.restore(std::move(entry).value(), options_.node_name, placement_.is_near())
-                                  : value.add(std::move(entry).value(), request.replace, options_.node_name,
-                                              placement_.is_near());
-            });
+    propose(
+        now, from, correlation_id, remark_on_entry("zmq_entry_added", request.entry.name, from),
+        [this, request, is_restore](ZmqRegister& value) -> Status {
+            std::vector<ZmqDefinition> others;
+            for (const StoredEntry& each : value.entries) {
+                if (each.definition.name != request.entry.name) others.push_back(each.definition);
+            }
+            auto entry = check_(request.entry, others);
+            if (!entry.ok()) return entry.status();
+            return is_restore
+                       ? value.restore(std::move(entry).value(), options_.node_name, placement_.is_near())
+                       : value.add(std::move(entry).value(), request.replace, options_.node_name, placement_.is_near());
+        },
+        request.check_only);
 }
 
 void ZmqEntries::on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id,
@@ -175,17 +177,21 @@ void ZmqEntries::on_request(Now now, const ConnectionId& from, std::uint64_t cor
             });
 }
 
-void ZmqEntries::propose(Now now, const ConnectionId& from, std::uint64_t correlation_id, Remark remark, Edit edit) {
-    auto change = [edit = std::move(edit)](const RegisterValue& current) -> Result<std::optional<RegisterValue>> {
+void ZmqEntries::propose(Now now, const ConnectionId& from, std::uint64_t correlation_id, Remark remark, Edit edit,
+                         bool is_check) {
+    const auto differs = std::make_shared<bool>();
+    auto change = [edit = std::move(edit), differs,
+                   is_check](const RegisterValue& current) -> Result<std::optional<RegisterValue>> {
         const auto before = decode_zmq_register(current);
         if (!before) return Status{ErrorCode::invalid_config, "this node cannot read the mesh's entries; upgrade it"};
         ZmqRegister after = *before;
         if (Status status = edit(after); !status.ok()) return status;
-        return after == *before ? std::nullopt : std::optional(encode_zmq_register(after));
+        *differs = after != *before;
+        return !*differs || is_check ? std::nullopt : std::optional(encode_zmq_register(after));
     };
-    auto respond = [this, from, correlation_id, remark = std::move(remark)](Now, bool has_changed) {
+    auto respond = [this, from, correlation_id, remark = std::move(remark), differs, is_check](Now, bool has_changed) {
         if (has_changed) remarks_.push_back(remark);
-        writes_.respond_when_durable(from, correlation_id, ZmqEntriesResponse{{}, has_changed});
+        writes_.respond_when_durable(from, correlation_id, ZmqEntriesResponse{{}, is_check ? *differs : has_changed});
     };
     editor_.propose(now, from, correlation_id, std::move(change), std::move(respond));
 }

@@ -61,7 +61,8 @@ class ZmqEntries final : public Part, public ProblemSource, public ZmqBoard {
     Status check_nodes(const ZmqDefinition& entry) const;
     void add(Now now, const ConnectionId& from, std::uint64_t correlation_id, const AddZmqEntryRequest& request,
              bool is_restore);
-    void propose(Now now, const ConnectionId& from, std::uint64_t correlation_id, Remark remark, Edit edit);
+    void propose(Now now, const ConnectionId& from, std::uint64_t correlation_id, Remark remark, Edit edit,
+                 bool is_check = false);
 
     const BrokerOptions& options_;
     std::vector<Remark>& remarks_;

@@ -141,6 +141,7 @@ inline constexpr std::array kRows{
     HealthRow{"link_secret_unsealed", Severity::notice, Witness::mesh, Names::any_topic},
     // A hub's sites
     HealthRow{"site_silent", Severity::problem, Witness::mesh, Names::any_topic},
+    HealthRow{"site_problem", Severity::problem, Witness::mesh, Names::any_topic, false, kFeatureLevel5},
     HealthRow{"site_away", Severity::notice, Witness::mesh, Names::any_topic},
     HealthRow{"site_unhealthy", Severity::notice, Witness::mesh, Names::any_topic},
     // Losses

@@ -73,6 +73,7 @@ void MetadataService::on_cluster_info(const ConnectionId& from, std::uint64_t co
     const VoterSet& voters = cluster_.registers().voters();
     ClusterInfoResponse info{
         options_.mesh_id, nodes(from), voters.number, static_cast<std::uint32_t>(voters.voters.size()), {}};
+    info.feature_level = cluster_.feature_level();
     const std::vector<Member> members = cluster_.members();
     for (const AcceptorId id : voters.next) {
         const auto owner =

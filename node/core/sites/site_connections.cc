@@ -7,14 +7,14 @@ constexpr std::size_t kConnectionsPerSite = 8;
 
 }  // namespace
 
-std::string_view SiteConnections::site_of(const ConnectionId& connection) const {
+const SiteConnections::Caller& SiteConnections::caller_of(const ConnectionId& connection) const {
     const auto found = sites_.find(connection);
-    return found == sites_.end() ? std::string_view() : found->second;
+    return found == sites_.end() ? unknown_ : found->second;
 }
 
-void SiteConnections::add(const ConnectionId& connection, const std::string& site) {
-    if (!sites_.insert_or_assign(connection, site).second) return;
-    std::deque<ConnectionId>& own = by_site_[site];
+void SiteConnections::add(const ConnectionId& connection, const Caller& caller) {
+    if (!sites_.insert_or_assign(connection, caller).second) return;
+    std::deque<ConnectionId>& own = by_site_[caller.site];
     own.push_back(connection);
     for (; own.size() > kConnectionsPerSite; own.pop_front()) sites_.erase(own.front());
 }

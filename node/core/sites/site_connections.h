@@ -1,10 +1,9 @@
-// Which site a connection without a user belongs to.
+// Which site a connection belongs to, where its user does not tell all.
 #pragma once
 
 #include <deque>
 #include <map>
 #include <string>
-#include <string_view>
 
 #include "node/core/api/effects.h"
 
@@ -12,15 +11,20 @@ namespace sedge::node {
 
 class SiteConnections {
   public:
+    struct Caller {
+        std::string site, mesh_id;
+    };
+
     // Empty if it is not known.
-    std::string_view site_of(const ConnectionId& connection) const;
+    const Caller& caller_of(const ConnectionId& connection) const;
     // A site's oldest connection gives way to a new one.
-    void add(const ConnectionId& connection, const std::string& site);
+    void add(const ConnectionId& connection, const Caller& caller);
     void forget(const std::string& site);
 
   private:
-    std::map<ConnectionId, std::string> sites_;
+    std::map<ConnectionId, Caller> sites_;
     std::map<std::string, std::deque<ConnectionId>> by_site_;
+    const Caller unknown_{};
 };
 
 }  // namespace sedge::node

@@ -60,20 +60,11 @@ Result<SiteReport> checked_report(SiteReport report) {
                       "a report needs a mesh id. Its release and each problem have 1 to 32 of the characters a-z A-Z "
                       "0-9 . _ + - @ : and space"};
     report.interval_ms = std::clamp<std::uint64_t>(report.interval_ms, 1, limits::kMaxSiteWithinMs);
-    std::erase_if(report.problems,
-                  [](const std::string& kind) { return !needs_action({kind, {}, {}}) || is_loss({kind, {}, {}}); });
+    std::erase_if(report.problems, [](const std::string& kind) {
+        return kind != kCertificateExpiring && (!needs_action({kind, {}, {}}) || is_loss({kind, {}, {}}));
+    });
     report.problems.resize(std::min(report.problems.size(), kMaxKeptProblems));
     return report;
-}
-
-Status check_expectation(const SiteExpectation& expectation) {
-    std::string name = expectation.pattern;
-    std::ranges::replace(name, '*', 'a');
-    if (!check_user_name(name).ok())
-        return {ErrorCode::bad_request, "a pattern is a user's name or a mesh id, in which * stands for any text"};
-    if (expectation.within_ms < 1'000 || expectation.within_ms > limits::kMaxSiteWithinMs)
-        return {ErrorCode::bad_request, "a site can be expected within 1s to 366d"};
-    return {};
 }
 
 }  // namespace sedge::node

@@ -33,6 +33,5 @@ std::optional<SiteShard> decode_site_shard(ByteView bytes);
 
 // A report as the hub keeps it: without notices, and with short texts of harmless characters.
 Result<SiteReport> checked_report(SiteReport report);
-Status check_expectation(const SiteExpectation& expectation);
 
 }  // namespace sedge::node

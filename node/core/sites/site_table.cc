@@ -1,6 +1,7 @@
 #include "node/core/sites/site_table.h"
 
 #include <algorithm>
+#include <array>
 #include <cassert>
 #include <utility>
 
@@ -18,6 +19,16 @@ constexpr std::int64_t kSameHearingMs = 50;
 // A link needs so long to give up an attempt and dial again.
 constexpr std::uint64_t kSitesRedialMs = 25'000;
 constexpr std::int64_t kClockStepMs = 1'000;
+
+// Counted from January 1970, in UTC.
+std::uint32_t month_of(std::uint64_t unix_ms) {
+    constexpr std::array<std::uint64_t, 12> kMonthDays{31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
+    constexpr std::uint64_t kDayMs = 86'400'000, kDaysOfFourYears = 1'461, kLeapFebruary = 25;
+    std::uint64_t day = unix_ms / kDayMs % kDaysOfFourYears, month = 0;
+    for (std::uint64_t days = 0; day >= (days = kMonthDays.at(month % 12) + (month == kLeapFebruary ? 1 : 0)); ++month)
+        day -= days;
+    return static_cast<std::uint32_t>(unix_ms / kDayMs / kDaysOfFourYears * 48 + month);
+}
 
 // It has missed a call.
 bool is_late_site(const SiteInfo& site) {
@@ -44,6 +55,17 @@ std::optional<std::int64_t> time_before(std::uint64_t now_ms, std::optional<std:
 
 std::optional<std::uint64_t> age_at(Now now, std::optional<std::int64_t> time_ms) {
     return time_ms ? std::optional(now.monotonic_ms - static_cast<std::uint64_t>(*time_ms)) : std::nullopt;
+}
+
+// A lower count, or one of another mesh, has begun at 0.
+void count_month_bytes(const SiteReport& before, SiteReport& report, std::uint32_t month) {
+    const SiteUsage& last = before.usage;
+    SiteUsage& usage = report.usage;
+    if (usage.boxes == 0) return;
+    const bool goes_on = report.mesh_id == before.mesh_id && usage.wire_bytes >= last.wire_bytes;
+    usage.month = month;
+    usage.month_bytes =
+        (last.month == month ? last.month_bytes : 0) + usage.wire_bytes - (goes_on ? last.wire_bytes : 0);
 }
 
 // A box that replaces another has a new mesh id. Only two meshes that share a user take turns.
@@ -86,10 +108,18 @@ bool SiteTable::hear(Now now, std::string_view name) {
     return true;
 }
 
+bool SiteTable::refuse_displaced(std::string_view name, std::string_view mesh_id) {
+    const auto found = mesh_id.empty() ? rows_.end() : rows_.find(name);
+    if (found == rows_.end() || found->second.info.former_mesh != mesh_id) return false;
+    if (!std::exchange(found->second.info.is_shared, true)) found->second.version = ++version_;
+    return true;
+}
+
 bool SiteTable::take_report(Now now, const std::string& name, SiteReport report) {
     Row& row = rows_.at(name);
     if (row.paced_until_ms > now.monotonic_ms + kReportBurstMs) return false;
     row.paced_until_ms = std::max(row.paced_until_ms, now.monotonic_ms) + kMsPerReport;
+    count_month_bytes(row.info.report, report, month_of(now.wall_ms));
     set_site_report(row.info, std::move(report));
     row.reported_at_ms = static_cast<std::int64_t>(now.monotonic_ms);
     return hear(now, name);
@@ -157,6 +187,9 @@ bool SiteTable::merge(std::uint64_t asked_ms, const SiteInfo& theirs) {
         set_site_report(row.info, theirs.report);
         row.info.is_shared = row.info.is_shared || theirs.is_shared;
     }
+    // That node has refused the displaced mesh, which therefore has sent no report.
+    if (theirs.is_shared && !theirs.former_mesh.empty() && theirs.former_mesh == row.info.former_mesh)
+        row.info.is_shared = true;
     return true;
 }
 
@@ -254,6 +287,7 @@ std::vector<SiteExpectation> SiteTable::expectations() const {
 std::vector<SiteInfo> SiteTable::list(Now now) const {
     std::vector<SiteInfo> sites;
     sites.reserve(rows_.size());
+    const std::uint32_t month = month_of(now.wall_ms);
     for (const auto& [name, row] : rows_) {
         SiteInfo& site = sites.emplace_back(row.info);
         const std::uint64_t age_ms = age_at(now, row.heard_at_ms).value_or(site.silent_ms);
@@ -268,6 +302,7 @@ std::vector<SiteInfo> SiteTable::list(Now now) const {
         site.is_silent = is_silent(site);
         site.report.complete_until_ms = site.is_shared ? 0 : std::min(site.report.complete_until_ms, site.heard_ms);
         if (site.is_shared) site.report.problems.emplace_back("shared_user");
+        if (site.report.usage.month != month) site.report.usage.month_bytes = 0;
     }
     for (const auto& [name, within] : names_) {
         if (!rows_.contains(name)) sites.push_back({.name = name, .within_ms = within, .is_silent = true});

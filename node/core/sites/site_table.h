@@ -38,6 +38,8 @@ class SiteTable {
     bool add(const std::string& name, std::string_view mesh_id);
     // False if the site is unknown.
     bool hear(Now now, std::string_view name);
+    // True if another mesh has taken this one's place. The site then counts as shared.
+    bool refuse_displaced(std::string_view name, std::string_view mesh_id);
     // Requires the site. False if it reports too often.
     bool take_report(Now now, const std::string& name, SiteReport report);
     void listen(std::uint64_t passed_ms);

@@ -33,6 +33,21 @@ std::string fresh_start_of(const SiteInfo& site) {
     return formatted("{} && sedge site expect {} --within {}", forget, site.name, format_duration_ms(site.within_ms));
 }
 
+// Empty if the site has none.
+std::string trouble_text(const SiteInfo& site) {
+    if (site.is_shared)
+        return formatted(
+            "several meshes log in as this user. Give each a user of its own, or switch the wrong one off. If the "
+            "site's "
+            "ticket may be stolen, cancel it with `sedge site add {} --renew`. Then run: {}",
+            site.name, fresh_start_of(site));
+    if (std::ranges::contains(site.report.problems, kBacklogAbandoned))
+        return "a new mesh has replaced one that still had records to send, which the hub may lack. To accept that: " +
+               fresh_start_of(site);
+    if (site.report.problems.empty()) return {};
+    return "the site reports " + listed(site.report.problems) + "; `sedge cluster health` at the site says more";
+}
+
 }  // namespace
 
 Sites::Sites(const CoreContext& context, Responder& responder, WriteQueue& writes, Cluster& cluster,
@@ -57,15 +72,26 @@ void Sites::on_tick(Now now) {
 
 // --- From the sites ---
 
-void Sites::hear(Now now, const ConnectionId& from) {
+bool Sites::hear(Now now, const ConnectionId& from, const Request& request) {
     now_ = now;
-    if (from.stamp.is_own_link) return;
+    if (from.stamp.is_own_link) return true;
     if (from.principal.kind != Principal::Kind::user) {
-        table_.hear(now, connections_.site_of(from));
-    } else if (const std::string_view user = users_.name_of(from.principal);
-               !table_.hear(now, user) && table_.expects_exactly(user)) {
-        (void)introduce(now, from, {});
+        table_.hear(now, connections_.caller_of(from).site);
+        return true;
     }
+    const std::string_view user = users_.name_of(from.principal);
+    if (const auto* hello = std::get_if<HelloRequest>(&request.body); hello != nullptr && !hello->site_mesh.empty())
+        connections_.add(from, {std::string(user), std::string(hello->site_mesh.substr(0, limits::kMaxMeshIdBytes))});
+    if (table_.refuse_displaced(user, connections_.caller_of(from).mesh_id)) {
+        responder_.reject(
+            from, request.correlation_id,
+            {ErrorCode::fenced, formatted("another box has joined as the site '{}', and has taken this one's "
+                                          "place; `sedge cluster health` at the hub says what to do",
+                                          user)});
+        return false;
+    }
+    if (!table_.hear(now, user) && table_.expects_exactly(user)) (void)introduce(now, from, {});
+    return true;
 }
 
 Result<std::string> Sites::introduce(Now now, const ConnectionId& from, std::string_view mesh_id) {
@@ -84,7 +110,7 @@ Result<std::string> Sites::introduce(Now now, const ConnectionId& from, std::str
         }
         table_.hear(now, name);
     }
-    if (!is_user) connections_.add(from, name);
+    if (!is_user) connections_.add(from, {name, name});
     return name;
 }
 
@@ -223,20 +249,10 @@ void Sites::add_problems(Now now, std::vector<HealthProblem>& all) const {
             all.push_back({HealthKind("site_silent"), site.name, silence_text(site)});
         } else if (site.is_silent) {
             notices.push_back({HealthKind("site_away"), site.name, silence_text(site)});
-        } else if (site.is_shared) {
-            notices.push_back({HealthKind("site_unhealthy"), site.name,
-                               "several meshes log in as this user, so the hub would not miss one of them. Give each a "
-                               "user of its own, and then run: " +
-                                   fresh_start_of(site)});
-        } else if (std::ranges::count(site.report.problems, kBacklogAbandoned) != 0) {
-            notices.push_back({HealthKind("site_unhealthy"), site.name,
-                               "a new mesh has replaced one that still had records to send, which the hub may lack. To "
-                               "accept that: " +
-                                   fresh_start_of(site)});
-        } else if (!site.report.problems.empty()) {
-            notices.push_back({HealthKind("site_unhealthy"), site.name,
-                               "the site reports " + listed(site.report.problems) +
-                                   "; `sedge cluster health` at the site says more"});
+        } else if (std::string text = trouble_text(site); !text.empty() && site.within_ms != 0) {
+            all.push_back({HealthKind("site_problem"), site.name, std::move(text)});
+        } else if (!text.empty()) {
+            notices.push_back({HealthKind("site_unhealthy"), site.name, std::move(text)});
         }
     }
     all.insert(all.end(), notices.begin(), notices.end());
@@ -252,6 +268,20 @@ void Sites::add_metrics(std::vector<Metric>& out) const {
         [](const SiteInfo& site) { return site.silent_ms / 1'000; });
     add("sedge_site_overdue", "1 if the site is expected and silent",
         [](const SiteInfo& site) -> std::uint64_t { return site.is_silent && site.within_ms != 0 ? 1 : 0; });
+    add("sedge_site_problems", "Kinds of problems of a site that is expected and not silent",
+        [](const SiteInfo& site) -> std::uint64_t {
+            return site.is_silent || site.within_ms == 0 ? 0 : site.report.problems.size() + (site.is_shared ? 1 : 0);
+        });
+    add("sedge_site_boxes", "The site's boxes",
+        [](const SiteInfo& site) -> std::uint64_t { return site.report.usage.boxes; });
+    add("sedge_site_living_boxes", "Those of them that are up",
+        [](const SiteInfo& site) -> std::uint64_t { return site.report.usage.living_boxes; });
+    add("sedge_site_devices", "The site's connected MQTT clients",
+        [](const SiteInfo& site) -> std::uint64_t { return site.report.usage.devices; });
+    add("sedge_site_disk_free_bytes", "Free disk space of the box that runs the site's links",
+        [](const SiteInfo& site) { return site.report.usage.disk_free_bytes; });
+    add("sedge_site_month_bytes", "Bytes on the site's line to the hub in this calendar month",
+        [](const SiteInfo& site) { return site.report.usage.month_bytes; });
     add("sedge_site_lag_records", "Records that the site has yet to push, as it last reported",
         [](const SiteInfo& site) { return site.report.lag_records; });
     add("sedge_site_complete_until_seconds",

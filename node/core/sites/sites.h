@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <variant>
 #include <vector>
 
 #include "node/core/api/metric.h"
@@ -14,6 +15,7 @@
 #include "node/core/report/limit_listener.h"
 #include "node/core/sites/site_connections.h"
 #include "node/core/sites/site_keeper.h"
+#include "schema/request.h"
 
 namespace sedge::node {
 
@@ -31,9 +33,10 @@ class Sites final : public Part, public ProblemSource {
     void on_tick(Now now) override;
     std::uint64_t next_tick_ms() const override { return std::min(keeper_.next_tick_ms(), editor_.next_tick_ms()); }
 
-    // For every request, whether or not it is permitted.
-    void on_any_request(Now now, const ConnectionId& from) {
-        if (from.is_client() && !table_.empty()) hear(now, from);
+    // For every request, whether or not it is permitted. False if it has rejected the request.
+    bool admit(Now now, const ConnectionId& from, const Request& request) {
+        const bool may_be_site = !table_.empty() || std::holds_alternative<HelloRequest>(request.body);
+        return !from.is_client() || !may_be_site || hear(now, from, request);
     }
     void on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id, const ReportSiteRequest& request);
     void on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id, const ExpectSitesRequest& request);
@@ -45,7 +48,7 @@ class Sites final : public Part, public ProblemSource {
     LimitUse limit_use() const;
 
   private:
-    void hear(Now now, const ConnectionId& from);
+    bool hear(Now now, const ConnectionId& from, const Request& request);
     // The sender is a site. Returns its name.
     Result<std::string> introduce(Now now, const ConnectionId& from, std::string_view mesh_id);
     void note_losses(Now now, const std::string& site, const ReportSiteRequest& request);

@@ -94,6 +94,8 @@ void create_link(ApiCall& call) {
     link.pull = read_link_texts(arguments, "pull");
     link.keys = read_link_texts(arguments, "keys");
     link.as = arguments.text("as").value_or("");
+    link.pull_as = arguments.text("pull_as").value_or("");
+    link.key_prefix = arguments.text("key_prefix").value_or("");
     link.rate = arguments.size_bytes("rate_limit").value_or(0);
     link.priority = read_link_priority(arguments).value_or(0);
     link.topic_priorities = read_topic_priorities(arguments);

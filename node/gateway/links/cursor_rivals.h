@@ -22,17 +22,18 @@ using CursorRivals = std::vector<CursorRival>;
 inline bool may_be_rivals(const LinkDefinition& one, const LinkDefinition& other, bool reads_other_keys) {
     const RemoteKind kind = remote_kind_of(one);
     return one.id != other.id && kind == remote_kind_of(other) && kind != RemoteKind::mqtt &&
-           (one.keys != other.keys || kind == RemoteKind::kafka || reads_other_keys);
+           (!copies_same_keys(one, other) || kind == RemoteKind::kafka || reads_other_keys);
 }
 
 inline const CursorRival* find_rival(const CursorRivals& rivals, const LinkRoute& route, const std::string& topic) {
     for (const CursorRival& each : rivals) {
         const LinkDefinition& other = *each.link;
-        const bool has_other_keys = other.keys != route.link.keys;
+        const bool has_other_keys = !copies_same_keys(other, route.link);
         const bool matches = route.is_pull()
                                  ? (has_other_keys || each.reads_other_keys) && link_matches(other.pull, topic)
                                  : (has_other_keys || !each.reads_other_keys) && link_matches(other.push, topic);
-        if (matches && link_target_topic(other, topic, route.source.mesh_id) == route.target_of(topic)) return &each;
+        if (matches && link_target_topic(other, topic, route.source.mesh_id, route.is_pull()) == route.target_of(topic))
+            return &each;
     }
     return nullptr;
 }

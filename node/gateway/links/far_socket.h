@@ -9,6 +9,7 @@
 
 #include "node/gateway/session/request_channel.h"
 #include "schema/links.h"
+#include "schema/sites.h"
 
 namespace sedge::gateway::link {
 
@@ -57,6 +58,8 @@ class Dialer {
     virtual std::unique_ptr<FarSocket> dial(const LinkDefinition& link, const std::string& address, DialAs who) = 0;
     // For a link that does not lead to a mesh. Never null.
     virtual std::unique_ptr<FarSystem> far_system(const FarContext& context) = 0;
+    // What only the machine knows: `disk_free_bytes`, and this link's `wire_bytes`.
+    virtual SiteUsage usage(const LinkDefinition& /*link*/) { return {}; }
 
   protected:
     ~Dialer() = default;

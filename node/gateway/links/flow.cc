@@ -32,7 +32,7 @@ void Flow::on_disconnect() {
     writer_.cancel_all();
     deleted_.on_disconnect();
     positions_.on_disconnect();
-    for (auto& [name, topic] : topics_) topic.on_disconnect();
+    for (auto& [name, topic] : topics_) topic.on_disconnect(!route_.is_pull() && route_.receiver.is_watched);
     backlog_priority_.reset();
 }
 

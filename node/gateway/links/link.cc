@@ -32,7 +32,8 @@ Link::Link(LinkDefinition definition, RequestChannel& local, Dialer& dialer, con
       local_{local, Side::local},
       far_{uplink_.channel(), remote_kind_of(definition_) == RemoteKind::sedge ? Side::far : Side::system},
       hello_(local),
-      hello_trouble_(tuning_) {
+      hello_trouble_(tuning_),
+      reporter_(definition_, tuning_, rounds_, local_, far_, dialer) {
     if (!definition_.push.empty()) flows_[0].emplace(LinkRoute{definition_, tuning_, local_, far_, rounds_.number()});
     // A broker has no log to copy, so its FarSystem stores what it sends.
     if (!definition_.pull.empty() && remote_kind_of(definition_) != RemoteKind::mqtt)
@@ -123,7 +124,7 @@ void Link::follow_connection() {
     if (!system_) reporter_.on_connection(is_connected_);
     if (!is_connected_) {
         values_.on_disconnect();
-        far_watch_.on_disconnect();
+        far_watch_.on_disconnect(rounds_.has_hung_up());
     }
     const bool is_other_mesh = !far_.mesh_id.empty() && far_.mesh_id != uplink_.far_mesh();
     far_.mesh_id = uplink_.far_mesh();

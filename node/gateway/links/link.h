@@ -72,7 +72,7 @@ class Link {
     std::array<std::optional<Flow>, 2> flows_;  // push, pull
     LinkNotes notes_{definition_, tuning_, local_.channel};
     ValueChecks values_;
-    SiteReporter reporter_{definition_, tuning_, rounds_, local_, far_};
+    SiteReporter reporter_;
     std::deque<Sample> samples_;
 };
 

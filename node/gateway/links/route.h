@@ -72,7 +72,13 @@ struct LinkRoute {
         if (found != all->end()) return EpochEnd{found->epoch, found->end};
         return is_pull() ? std::nullopt : std::optional(EpochEnd{});
     }
-    std::string target_of(std::string_view topic) const { return link_target_topic(link, topic, source.mesh_id); }
+    std::string target_of(std::string_view topic) const {
+        return link_target_topic(link, topic, source.mesh_id, is_pull());
+    }
+    std::vector<std::string> keys() const { return link_source_keys(link, is_pull()); }
+    Rekeying rekeying() const {
+        return is_pull() ? Rekeying{.removed = link.key_prefix} : Rekeying{.added = link.key_prefix};
+    }
 };
 
 // The time of one poll, and the earliest time at which something waits for another.

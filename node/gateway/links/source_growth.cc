@@ -6,11 +6,13 @@
 
 namespace sedge::gateway::link {
 
-std::optional<MovedKey> SourceGrowth::find_held(const BatchPiece& piece, PartitionIndex partition) const {
+std::optional<MovedKey> SourceGrowth::find_held(const BatchPiece& piece, PartitionIndex partition,
+                                                const Rekeying& undo) const {
     if (!is_ahead() || piece.header.records == 0) return std::nullopt;
     std::optional<MovedKey> held;
     (void)for_each_record(assemble_batch(piece.header, {}, piece.body), [&](Offset offset, const RecordView& record) {
-        const std::uint32_t count = record.key ? awaited_count(*record.key, record.timestamp_ms, partition) : 0;
+        const auto placed_by = record.key ? undo.of(as_text(*record.key)) : std::nullopt;
+        const std::uint32_t count = placed_by ? awaited_count(as_bytes(*placed_by), record.timestamp_ms, partition) : 0;
         if (const MovedKey key{offset, count, record.timestamp_ms}; holds_back(key)) held = key;
         return !held;
     });

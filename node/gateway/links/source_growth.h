@@ -34,8 +34,8 @@ class SourceGrowth {
 
     // False once no record can have to wait.
     bool is_ahead() const { return counts_.size() > 1 && passed_ < counts_.back(); }
-    // The piece's first record that must wait.
-    std::optional<MovedKey> find_held(const BatchPiece& piece, PartitionIndex partition) const;
+    // The piece's first record that must wait. `undo` gives its keys as the source has them.
+    std::optional<MovedKey> find_held(const BatchPiece& piece, PartitionIndex partition, const Rekeying& undo) const;
     // The partition's copy has stopped at the key's offset, until that record may be sent or the copy is released.
     void hold(PartitionIndex partition, const MovedKey& key);
     void release(PartitionIndex partition) { held_.erase(partition); }

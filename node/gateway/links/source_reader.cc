@@ -217,7 +217,7 @@ void SourceReader::start(Fetch fetch) {
     request.as_stored = true;
     if (route_.is_pull()) request.cut = route_.link.compression;
     request.skip_mesh = route_.receiver.mesh_id;
-    if (fetch.kind != Kind::probe && route_.does_source_filter()) request.filter.keys = route_.link.keys;
+    if (fetch.kind != Kind::probe && route_.does_source_filter()) request.filter.keys = route_.keys();
     for (const auto& copy : fetch.copies) {
         request.partitions.push_back({copy->pair().source, copy->index(), copy->fetch_offset(), request.max_bytes});
         fetch.rounds.push_back(copy->round());

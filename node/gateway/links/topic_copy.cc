@@ -54,11 +54,11 @@ void TopicCopy::on_listed(const ListedTopic& source) {
         partitions_[i]->on_leader_epoch(source.leader_epochs[i]);
 }
 
-void TopicCopy::on_disconnect() {
+void TopicCopy::on_disconnect(bool is_watched) {
     look_.cancel();
     pairing_.cancel();
     first_record_.cancel();
-    for (const auto& copy : partitions_) copy->on_disconnect();
+    for (const auto& copy : partitions_) copy->on_disconnect(is_watched);
 }
 
 void TopicCopy::give_way_to(std::uint64_t now_ms, const CursorRival* rival) {
@@ -265,7 +265,16 @@ void TopicCopy::on_target(const TopicInfo& target) {
                 "' in " + name_of(route_.receiver.side) + " would delete it. Run there: sedge topic alter " +
                 pair_->target + " cleanup=compact. Or give that topic a retention of its own");
     }
-    if (does_target_fit_ || count == pair_->source_partitions) return adopt_target(count);
+    // A key with another prefix is not in the partition of its hash.
+    const bool changes_keys = !route_.link.key_prefix.empty();
+    if (changes_keys && pair_->is_target_compacted && std::max(count, pair_->source_partitions) > 1) {
+        pair_->target_partitions = 0;
+        return pairing_trouble_.on_stall(paired_ms_, "partitions_differ",
+                                         "with a key prefix, the compacted topic '" + pair_->target +
+                                             "' and its source may have only one partition");
+    }
+    if (does_target_fit_ || count == pair_->source_partitions || (changes_keys && count > pair_->source_partitions))
+        return adopt_target(count);
     find_earlier_copy(0, count);
 }
 

@@ -45,7 +45,7 @@ class TopicCopy {
     // Starts the next request, if one is due.
     void poll(Moment& moment, bool is_connected, const Periods& periods);
     std::size_t pending_requests() const { return (look_.is_pending() ? 1U : 0U) + (pairing_.is_pending() ? 1U : 0U); }
-    void on_disconnect();
+    void on_disconnect(bool is_watched);
     // The target may have lost records, or be another topic.
     void doubt_target() {
         ++pair_->target_doubts;

@@ -38,9 +38,10 @@ void TopicWatch::on_reply(const Reply& reply) {
     trouble_.on_error(reply.now_ms, mesh_.side, reply.status());
 }
 
-void TopicWatch::on_disconnect() {
+void TopicWatch::on_disconnect(bool is_between_rounds) {
     call_.cancel();
     trouble_.on_success();
+    if (is_between_rounds && mesh_.is_watched) return;
     state_ = 0;
     mesh_.is_watched = false;
 }

@@ -18,7 +18,8 @@ class TopicWatch {
 
     // Requires a connection, and must precede the requests that it vouches for. True once after each change.
     bool poll(Moment& moment, const std::vector<std::string>& targets, const std::vector<std::string>& patterns);
-    void on_disconnect();
+    // Between two rounds it keeps what it knows, so that the next round asks only whether anything has changed.
+    void on_disconnect(bool is_between_rounds);
 
   private:
     void on_reply(const Reply& reply);

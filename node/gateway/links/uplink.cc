@@ -21,7 +21,7 @@ void Uplink::receive(Moment& moment, const std::string& own_mesh) {
     const std::uint64_t now_ms = moment.now_ms();
     if (!socket_) {
         if (link_.remotes.empty() || !moment.has_reached(redial_ms_)) return;
-        dial(now_ms);
+        dial(now_ms, own_mesh);
     }
     socket_->poll(moment);
     while (auto response = socket_->receive()) {
@@ -46,12 +46,13 @@ void Uplink::receive(Moment& moment, const std::string& own_mesh) {
     is_ready_ = true;
 }
 
-void Uplink::dial(std::uint64_t now_ms) {
+void Uplink::dial(std::uint64_t now_ms, const std::string& own_mesh) {
     while (channel_.has_request()) channel_.take_request();
     socket_ = dial_(address(), dials_as_);
     dialled_ms_ = life_ms_ = now_ms;
     bytes_moved_ = 0;
-    if (dials_as_ == DialAs::user) return hello_.start(HelloRequest{}, [this](const Reply& reply) { on_hello(reply); });
+    const HelloRequest hello{link_.key_prefix.empty() ? std::string_view() : own_mesh};
+    if (dials_as_ == DialAs::user) return hello_.start(hello, [this](const Reply& reply) { on_hello(reply); });
     hello_.start(EnrolRequest{link_.remote.user, link_.public_key},
                  [this](const Reply& reply) { greeting_ = reply.body; });
 }

@@ -51,7 +51,7 @@ class Uplink {
     const std::optional<LinkStall>& stall() const { return stall_; }
 
   private:
-    void dial(std::uint64_t now_ms);
+    void dial(std::uint64_t now_ms, const std::string& own_mesh);
     // The far mesh does not know the link's key, or has responded to its enrolment.
     void follow_enrolment(Moment& moment, LinkStall failure);
     void on_hello(const Reply& reply);

@@ -8,11 +8,11 @@
 #include <optional>
 
 #include "node/io/config/config_options.h"
-#include "node/io/config/config_text.h"
 #include "node/io/config/mqtt_tables.h"
 #include "schema/support/text/toml_library.h"
 #include "node/io/config/zmq_tables.h"
 #include "schema/support/closest_name.h"
+#include "schema/support/text/toml_text.h"
 
 namespace sedge::node {
 namespace {
@@ -99,6 +99,13 @@ Result<ConfigFile> parse_config(const std::string& text, const std::string& path
     ConfigFile file;
     for (const auto& [key, node] : parsed.table())
         if (auto status = read_option(key, node, path, file); !status.ok()) return status;
+    // A folder with the file and its keys works wherever it is copied.
+    for (auto& [key, values] : file) {
+        for (ConfigValue& each : values) {
+            if (find_config_option(key)->value_name == "FILE" && !each.text.empty())
+                each.text = std::filesystem::path(path).parent_path() / each.text;
+        }
+    }
     return file;
 }
 

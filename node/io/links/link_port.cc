@@ -42,8 +42,10 @@ std::optional<ClientKeys> invitee_keys_of(const AssignedLink& link) {
 // The engine, with what its sockets share.
 class LinkPort::Running final : private gateway::link::Dialer {
   public:
-    Running(NetworkThread& network, Poller& poller, gateway::RequestChannel& channel)
-        : shared_{network, context_, poller, inbound_, [this] { wake(); }},
+    Running(NetworkThread& network, Poller& poller, gateway::RequestChannel& channel,
+            const std::atomic<std::uint64_t>& disk_free_bytes)
+        : disk_free_bytes_(disk_free_bytes),
+          shared_{network, context_, poller, inbound_, [this] { wake(); }},
           means_{poller, names_, shared_.on_news, meters_},
           runner_(channel, *this) {}
 
@@ -92,6 +94,12 @@ class LinkPort::Running final : private gateway::link::Dialer {
         return make_far_system(context, worlds_->world_of(links_.at(context.link.id)));
     }
 
+    SiteUsage usage(const LinkDefinition& link) override {
+        const std::uint64_t free_bytes = disk_free_bytes_;
+        return {.disk_free_bytes = free_bytes == UINT64_MAX ? 0 : free_bytes,
+                .wire_bytes = meters_[link.id].total_bytes()};
+    }
+
     void report(Now now, LinkBoard& board) {
         std::size_t partitions = 0;
         for (LinkStatus& status : runner_.status(now.monotonic_ms, now.wall_ms)) {
@@ -109,6 +117,7 @@ class LinkPort::Running final : private gateway::link::Dialer {
         next_report_ms_ = next_multiple(now.monotonic_ms, kLinkReportMs);
     }
 
+    const std::atomic<std::uint64_t>& disk_free_bytes_;
     zmq::context_t context_;
     ZmqInbound inbound_;
     PeerNames names_;
@@ -126,7 +135,8 @@ class LinkPort::Running final : private gateway::link::Dialer {
     int prompt_reports_left_ = 0;
 };
 
-LinkPort::LinkPort(NetworkThread& network, LinkBoard& board) : network_(network), board_(board) {}
+LinkPort::LinkPort(NetworkThread& network, LinkBoard& board, const std::atomic<std::uint64_t>& disk_free_bytes)
+    : network_(network), board_(board), disk_free_bytes_(disk_free_bytes) {}
 
 LinkPort::~LinkPort() = default;
 
@@ -141,7 +151,7 @@ void LinkPort::follow_board() {
     version_ = board_.version();
     const std::vector<AssignedLink> links = board_.assigned();
     if (links.empty()) return running_.reset();
-    if (!running_) running_ = std::make_unique<Running>(network_, poller_, channel_);
+    if (!running_) running_ = std::make_unique<Running>(network_, poller_, channel_, disk_free_bytes_);
     running_->set_links(links);
 }
 

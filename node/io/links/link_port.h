@@ -2,6 +2,7 @@
 // client that sends native requests. The port has no thread or socket until the node gets a link. Event loop only.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <vector>
@@ -16,8 +17,9 @@ namespace sedge::node {
 
 class LinkPort final : public ClientPort {
   public:
-    // `network` and `board` must outlive the port. Throws std::system_error if the process is out of descriptors.
-    LinkPort(NetworkThread& network, LinkBoard& board);
+    // The arguments must outlive the port. `disk_free_bytes` is UINT64_MAX while unknown.
+    // Throws std::system_error if the process is out of descriptors.
+    LinkPort(NetworkThread& network, LinkBoard& board, const std::atomic<std::uint64_t>& disk_free_bytes);
     ~LinkPort() override;
     LinkPort(const LinkPort&) = delete;
     LinkPort& operator=(const LinkPort&) = delete;
@@ -45,6 +47,7 @@ class LinkPort final : public ClientPort {
 
     NetworkThread& network_;
     LinkBoard& board_;
+    const std::atomic<std::uint64_t>& disk_free_bytes_;
     Poller poller_;
     // It outlives each Running, so a late response never meets a reused correlation id.
     gateway::RequestChannel channel_;

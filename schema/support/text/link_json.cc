@@ -1,5 +1,7 @@
 #include "schema/support/text/link_json.h"
 
+#include <algorithm>
+
 #include "schema/support/text/json_views.h"
 
 namespace sedge {
@@ -38,6 +40,8 @@ Json definition_view(const LinkDefinition& link) {
             {"pull", link.pull},
             {"keys", link.keys},
             {"as", or_null(link.as)},
+            {"pull_as", or_null(link.pull_as)},
+            {"key_prefix", or_null(link.key_prefix)},
             {"rate_limit", link.rate == 0 ? Json() : Json(link.rate)},
             {"priority", link.priority},
             {"topic_priorities", std::move(priorities)},
@@ -130,13 +134,15 @@ std::string_view invitation_state(const InvitationInfo& invitation, std::uint64_
     return now_ms >= invitation.expires_ms ? "expired" : invitation.used >= invitation.uses ? "used_up" : "valid";
 }
 
+std::string permission_text(const Permission& permission) {
+    std::string text = std::string(to_string(permission.operation)) + ":";
+    if (permission.resource != ResourceKind::topic) text.append(to_string(permission.resource)).append("=");
+    return text.append(permission.pattern).append(permission.key.empty() ? "" : ":").append(permission.key);
+}
+
 std::vector<std::string> permission_templates_of(const InvitationInfo& invitation) {
-    std::vector<std::string> texts;
-    for (const Permission& each : invitation.permissions) {
-        std::string& text = texts.emplace_back(to_string(each.operation)).append(":");
-        if (each.resource != ResourceKind::topic) text.append(to_string(each.resource)).append("=");
-        text.append(each.pattern).append(each.key.empty() ? "" : ":").append(each.key);
-    }
+    std::vector<std::string> texts(invitation.permissions.size());
+    std::ranges::transform(invitation.permissions, texts.begin(), permission_text);
     return texts;
 }
 

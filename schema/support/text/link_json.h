@@ -19,6 +19,7 @@ std::string link_change_json(const LinkResponse& change);
 std::string_view invitation_state(const InvitationInfo& invitation, std::uint64_t now_ms);
 // As `sedge invite create --allow` takes them.
 std::vector<std::string> permission_templates_of(const InvitationInfo& invitation);
+std::string permission_text(const Permission& permission);
 std::string invitation_json(const InvitationInfo& invitation, std::uint64_t now_ms);
 std::string invitations_json(const InvitationsResponse& list);
 

@@ -5,6 +5,16 @@
 namespace sedge {
 namespace {
 
+json_views::Json usage_view(const SiteUsage& usage) {
+    return {{"boxes", usage.boxes},
+            {"living_boxes", usage.living_boxes},
+            {"devices", usage.devices},
+            {"absent_devices", usage.absent_devices},
+            {"waiting_messages", usage.waiting_messages},
+            {"disk_free_bytes", usage.disk_free_bytes},
+            {"month_bytes", usage.month_bytes}};
+}
+
 json_views::Json site_view(const SiteInfo& site) {
     using json_views::null_if_zero;
     const SiteReport& report = site.report;
@@ -20,7 +30,8 @@ json_views::Json site_view(const SiteInfo& site) {
             {"lag_records", report.lag_records},
             {"lag_bytes", report.lag_bytes},
             {"gap_records", report.gap_records},
-            {"problems", report.problems}};
+            {"problems", report.problems},
+            {"usage", report.usage.boxes == 0 ? json_views::Json() : usage_view(report.usage)}};
 }
 
 json_views::Json expectation_view(const SiteExpectation& expectation) {

@@ -92,6 +92,7 @@ def test_a_site_is_shown_expected_and_forgotten(new_node, browser: Browser) -> N
     name = wait_until(lambda: Api(hub).get("/sites")["sites"], "the site")[0]["name"]
     browser.open(hub, "sites")
     wait_for_rows(browser, "Sites", [name, "caught up"])
+    wait_until(lambda: "1 of 1" in browser.rows("Sites")[0], "the site's boxes")
     site.kill()
     browser.find("[data-action=expect]").click()
     browser.press("oslo*", Keys.TAB, "soon", Keys.ENTER)
@@ -102,7 +103,9 @@ def test_a_site_is_shown_expected_and_forgotten(new_node, browser: Browser) -> N
     wait_until(lambda: not browser.texts("dialog"), "the change")
 
     browser.find("td a").click()
-    assert facts(browser)["Keep-alive or round"] == "5 s"
+    shown = facts(browser)
+    assert (shown["Keep-alive or round"], shown["Devices"]) == ("5 s", "0 connected, 0 absent")
+    assert shown["Disk free"].endswith("B") and shown["On the line this month"].endswith("B")
     confirm(browser, "forget")
     browser.wait_for("No site has a link")
     assert browser.rows("Expectations") == []

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "schema/batch/kafka_records.h"
+#include "schema/mqtt/retained_record.h"
 #include "schema/support/to_size.h"
 #include "tests/sim/random.h"
 
@@ -122,6 +123,27 @@ TEST_CASE("Kafka's records become native ones with valid header names", "[piece_
     REQUIRE(cursor.next(record));
     CHECK(record.headers.at(0).name == "caf?");
     CHECK(record.timestamp_ms == 7);
+}
+
+TEST_CASE("A key prefix is added and removed, also in the response topic", "[piece_cutting]") {
+    using Texts = std::vector<std::string>;
+    const auto cut = [](std::string_view key, std::string_view response_topic, Rekeying rekeying) {
+        BatchBuilder builder;
+        const std::vector<RecordHeader> headers{{mqtt::kResponseTopicHeader, as_bytes(response_topic)}};
+        builder.add(7, as_bytes(key), as_bytes("v"), headers);
+        const Buffer stored = builder.finish();
+        const BatchPiece piece = cut_piece(stored, {}, {.max_bytes = 1'000, .rekeying = rekeying}).value();
+        CHECK(piece.next == Offset{1});
+        if (piece.header.records == 0) return Texts{};
+        RecordCursor cursor(piece.header, piece.body);
+        RecordView record;
+        REQUIRE(cursor.next(record));
+        return Texts{std::string(as_text(record.key.value())), std::string(as_text(record.headers.at(0).value))};
+    };
+    CHECK(cut("pump", "reply", {.added = "oslo/"}) == Texts{"oslo/pump", "oslo/reply"});
+    CHECK(cut("oslo/pump", "oslo/reply", {.removed = "oslo/"}) == Texts{"pump", "reply"});
+    CHECK(cut("oslo/pump", "hub/reply", {.removed = "oslo/"}) == Texts{"pump", "hub/reply"});
+    CHECK(cut("oslo2/pump", "reply", {.removed = "oslo/"}).empty());
 }
 
 }  // namespace sedge

@@ -66,6 +66,7 @@ function facts(shown) {
     ["Last contact", shown.last_contact_ms ? format.moment(shown.last_contact_ms) : "never"],
     ["Runs on", shown.node ?? "–"],
     ["Copies", copies(shown)],
+    ["Key prefix", shown.key_prefix ? format.visible(shown.key_prefix) : "none"],
     ["Copied", `${format.plural(shown.copied_records, "record")}, ${format.bytes(shown.copied_bytes)}`],
     ["On the wire", `${format.bytes(shown.wire_bytes)}, or ${format.bytes(shown.monthly_wire_bytes)} a month`],
     ["Sends", shown.every_ms ? `every ${shown.every_ms / 1000} s` : "at once"],

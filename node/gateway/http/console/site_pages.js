@@ -33,6 +33,9 @@ const searchText = ({ name, state, release, problems }) => [name, format.words(s
 /** A site that has sent no report has unknown counts, not zeros. @param {object} site */
 const hasReported = ({ interval_ms }) => interval_ms != null;
 
+/** @param {object} site */
+const boxes = ({ usage }) => (usage ? `${usage.living_boxes} of ${usage.boxes}` : "–");
+
 /** @param {object[]} sites @param {boolean} isFiltered @param {number} nowMs by the hub's clock */
 function siteTable(sites, isFiltered, nowMs) {
   const columns = [
@@ -41,12 +44,16 @@ function siteTable(sites, isFiltered, nowMs) {
     { title: "Last heard", numeric: true, cell: (each) => (each.last_heard_ms == null ? "never" : format.ago(each.last_heard_ms, nowMs)) },
     { title: "Complete until", numeric: true, optional: true, cell: (each) => format.ago(each.complete_until_ms, nowMs) },
     { title: "Lag", numeric: true, optional: true, cell: (each) => format.count(hasReported(each) ? each.lag_records : null) },
+    { title: "Boxes", numeric: true, optional: true, cell: boxes },
+    { title: "Devices", numeric: true, optional: true, cell: ({ usage }) => format.count(usage?.devices) },
+    { title: "Disk free", numeric: true, optional: true, cell: ({ usage }) => format.bytes(usage?.disk_free_bytes) },
+    { title: "This month", numeric: true, optional: true, cell: ({ usage }) => format.bytes(usage?.month_bytes) },
     { title: "Release", optional: true, cell: (each) => format.text(each.release) },
     { title: "Problems", optional: true, cell: problemBadges },
   ];
   return [
     table("Sites", columns, sites.slice(0, MAX_ROWS), isFiltered ? "No site matches."
-      : advice("No site has a link to this mesh. Run `sedge link create hub --remote HOST:PORT --push TOPIC` at a site.")),
+      : advice("No site has a link to this mesh. `sedge site add` makes a site's ticket.")),
     sites.length > MAX_ROWS && html("p", { class: "hint" },
       `These are the first ${MAX_ROWS} of ${format.count(sites.length)} sites. The filter finds the others.`),
   ];
@@ -111,6 +118,11 @@ function facts(site) {
     ["Lag", reported(`${format.plural(site.lag_records, "record")}, ${format.bytes(site.lag_bytes)}`)],
     ["Dropped unsent", reported(format.plural(site.gap_records, "record"))],
     ["Problems", reported(site.problems.length > 0 ? problemBadges(site) : "none")],
+    ["Boxes up", boxes(site)],
+    ["Devices", site.usage ? `${format.count(site.usage.devices)} connected, ${format.count(site.usage.absent_devices)} absent` : "–"],
+    ["Waiting for absent devices", site.usage ? format.plural(site.usage.waiting_messages, "message") : "–"],
+    ["Disk free", format.bytes(site.usage?.disk_free_bytes)],
+    ["On the line this month", format.bytes(site.usage?.month_bytes)],
     ["Release", format.text(site.release)],
     ["Mesh id", format.text(site.mesh_id)],
   ];

@@ -33,7 +33,7 @@ void CopyLocator::on_resumed() {
 // In a compacted topic, the records from before the link's start must not come by a second route: they would replace
 // newer ones.
 bool CopyLocator::passes_records() const {
-    return !route_.link.keys.empty() || (beginning_.floor() > Offset{} && !pair_.is_source_compacted) ||
+    return !route_.keys().empty() || (beginning_.floor() > Offset{} && !pair_.is_source_compacted) ||
            history().has_passed_records(pair_.source_id, pair_.source_ancestors);
 }
 

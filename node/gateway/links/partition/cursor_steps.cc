@@ -37,7 +37,7 @@ bool CursorSteps::on_permitted(const std::vector<std::string>& keys) {
 bool CursorSteps::has_name(const BatchPiece& piece) const {
     const auto& origin = piece.extension.origin;
     const bool is_first_copy = !origin || origin->mesh_id.starts_with(kShippedSourcePrefix);
-    return (is_first_copy || (origin->source != 0 && origin->keys.empty())) &&
+    return (is_first_copy || (origin->source != 0 && origin->keys.empty())) && route_.link.key_prefix.empty() &&
            joined_filters(permitted_).size() <= kMaxOriginKeysBytes;
 }
 
@@ -98,10 +98,13 @@ Piece CursorSteps::seal(const BatchPiece& records, const ReadPosition& position,
         extension.origin->epoch = inherited.source != 0 ? inherited.epoch : header.epoch;
     }
     std::string keys;
-    if (extension.origin) limit_to_keys(*extension.origin, route_.link.keys, permitted_, marks.may_leave_gaps, keys);
+    const std::vector<std::string> wanted = route_.keys();
+    // With another key it is another record, which must not stand for the original on a second route.
+    const bool loses_name = marks.may_leave_gaps || !route_.link.key_prefix.empty();
+    if (extension.origin) limit_to_keys(*extension.origin, wanted, permitted_, loses_name, keys);
     extension.is_partial = is_partial_;
-    extension.filters_tag = filters_tag_of(route_.link.keys);
-    assert(is_partial_ || (route_.link.keys.empty() && permitted_.empty()));
+    extension.filters_tag = filters_tag_of(wanted);
+    assert(is_partial_ || (wanted.empty() && permitted_.empty()));
     extension.lines = lines_of(records, pair_, route_.source.mesh_id);
     extension.term = relies_on_history_ ? history_.term() : 0;
     extension.is_repeated = marks.is_repeated;

@@ -33,14 +33,14 @@ bool PartitionCopy::may_act(Moment& moment) const {
            moment.has_reached(std::max(reading_.due_ms(), writing_.due_ms()));
 }
 
-void PartitionCopy::on_disconnect() {
+void PartitionCopy::on_disconnect(bool is_watched) {
     if (steps_.in_flight() != 0 || stage() == Stage::probe || stage() == Stage::start) start_over();
     if (route_.source.side == Side::system) lose_position();  // only its records show that it was put back
     gaps_.has_caught_up = false;
     drop_batches();
     read_ahead_.clear();
     is_asking_ = false;
-    audit_.due_ms = 0;
+    if (!is_watched) audit_.due_ms = 0;
     cutter_.forget_target();
 }
 

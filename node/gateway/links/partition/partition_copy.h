@@ -63,7 +63,8 @@ class PartitionCopy final : private CopyLocator::Owner {
         if (stage() == Stage::cursor) audit_.doubts = pair_->target_doubts;
     }
     // All its requests were cancelled.
-    void on_disconnect();
+    // `is_watched`: a TopicWatch will tell what has happened to the receiver meanwhile.
+    void on_disconnect(bool is_watched);
 
     // --- The receiver's cursor ---
     // True if the copy is idle, and its cursor should be read again.

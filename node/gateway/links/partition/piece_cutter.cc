@@ -27,7 +27,8 @@ PieceCutter::Cut PieceCutter::cut(std::uint64_t now_ms, const Job& job, const Cu
                              ratio_,
                              route_.source.side != Side::far,
                              until,
-                             KeyMatcher(route_.does_source_filter() ? std::vector<std::string>() : route_.link.keys)};
+                             KeyMatcher(route_.does_source_filter() ? std::vector<std::string>() : route_.link.keys),
+                             route_.rekeying()};
         return cut_for_target(job.batches, job.from, rules, {route_, pair_, index_});
     };
     Cut result;
@@ -44,8 +45,9 @@ PieceCutter::Cut PieceCutter::cut(std::uint64_t now_ms, const Job& job, const Cu
         if (route_.source.side == Side::system) leave_out_former_pushes(*piece, pair_, result.verdict);
         if (result.verdict.until < piece->next) piece = cut_until(result.verdict.until);
     }
-    if (const auto moved =
-            piece.ok() && result.verdict.is_wanted ? pair_.growth.find_held(*piece, index_) : std::nullopt) {
+    if (const auto moved = piece.ok() && result.verdict.is_wanted
+                               ? pair_.growth.find_held(*piece, index_, route_.rekeying().reversed())
+                               : std::nullopt) {
         if (moved->offset == piece->header.base_offset) {
             pair_.growth.hold(index_, {job.from, moved->count, moved->timestamp_ms});
             return {Obstacle::barrier};

@@ -49,7 +49,7 @@ void ReceiverHistory::keep_own(const LinkRoute& route, const TopicId& source, co
         const bool is_of_clone = mark_of(each, source, {}).has_value() && each.mesh_id != route.source.mesh_id;
         const std::uint32_t mark = mark_of(each, source, ancestors).value_or(0);
         return (mark != 0 && (mark == kPushMark) == route.is_pull()) ||
-               (is_of_clone && each.filters_tag != filters_tag_of(route.link.keys));
+               (is_of_clone && each.filters_tag != filters_tag_of(route.keys()));
     });
 }
 

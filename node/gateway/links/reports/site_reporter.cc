@@ -14,6 +14,8 @@ constexpr std::uint64_t kShortestMeasureMs = 5'000, kLongestMeasureMs = 60'000, 
 constexpr std::uint64_t kMarkBeforeRoundMs = 1'000;
 constexpr std::uint64_t kLookAtMarksMs = 1'000;
 constexpr std::uint64_t kBehindAfterMs = 10'000;
+// A list of the devices reads all their sessions and backlogs.
+constexpr std::uint64_t kCountMsPerDevice = 1'000;
 
 }  // namespace
 
@@ -53,12 +55,12 @@ void SiteReporter::ask_health() {
         for (const HealthProblem& each : health->problems) {
             // Health may not know yet that this link is back.
             if (each.kind == "link_stalled" && each.subject == link_.name && !is_stalled_) continue;
-            if (!health->healthy && kinds.size() < limits::kMaxReportedProblems &&
-                std::ranges::count(kinds, each.kind) == 0)
+            if ((!health->healthy || each.kind == kCertificateExpiring) &&
+                kinds.size() < limits::kMaxReportedProblems && std::ranges::count(kinds, each.kind) == 0)
                 kinds.push_back(each.kind);
         }
         lost_records_ = 0;
-        if (!health->healthy) ask_losses();
+        health->healthy ? ask_boxes() : ask_losses();
     });
 }
 
@@ -67,6 +69,36 @@ void SiteReporter::ask_losses() {
         look_ms_ = 0;
         const auto* list = std::get_if<LossesResponse>(&reply.body);
         if (list != nullptr && !list->losses.empty()) lost_records_ = list->total;
+        ask_boxes();
+    });
+}
+
+void SiteReporter::ask_boxes() {
+    health_.start(ClusterInfoRequest{}, [this](const Reply& reply) {
+        look_ms_ = 0;
+        const auto* info = std::get_if<ClusterInfoResponse>(&reply.body);
+        if (info == nullptr) return;
+        own_.usage.boxes = static_cast<std::uint32_t>(info->nodes.size());
+        own_.usage.living_boxes = static_cast<std::uint32_t>(std::ranges::count_if(
+            info->nodes, [](const NodeInfo& each) { return each.state == "alive" || each.state == "suspect"; }));
+        if (reply.now_ms >= count_ms_) count_devices({}, {own_.usage.boxes, own_.usage.living_boxes});
+    });
+}
+
+void SiteReporter::count_devices(const std::string& first, SiteUsage counted) {
+    health_.start(ListMqttClientsRequest{first}, [this, counted](const Reply& reply) mutable {
+        look_ms_ = 0;
+        const auto* page = std::get_if<MqttClientsResponse>(&reply.body);
+        if (page == nullptr) return;
+        for (const MqttClientInfo& each : page->clients) {
+            if (each.state == "connected") ++counted.devices;
+            if (each.state != "absent") continue;
+            ++counted.absent_devices;
+            counted.waiting_messages += each.backlog;
+        }
+        if (page->more && !page->clients.empty()) return count_devices(page->clients.back().id + '\1', counted);
+        own_.usage = counted;
+        count_ms_ = reply.now_ms + kCountMsPerDevice * (counted.devices + counted.absent_devices);
     });
 }
 
@@ -102,7 +134,8 @@ void SiteReporter::report(Moment& moment, const LinkStatus& status, const Group&
     if (!is_first && (!is_settled || health_.is_pending())) return;
     const ReportSiteRequest request = request_for(now_ms, group);
     const auto news = [](const SiteReport& each) {
-        return std::tuple(each.problems, each.is_behind, each.complete_until_ms != 0, each.interval_ms);
+        return std::tuple(each.problems, each.is_behind, each.complete_until_ms != 0, each.interval_ms,
+                          each.usage.living_boxes, each.usage.waiting_messages != 0);
     };
     const bool has_news = news(request.report) != news(sent_) || lost_records_ > sent_lost_records_;
     if (!owes_report_ && now_ms < report_ms_ && !has_news) return;
@@ -116,12 +149,15 @@ ReportSiteRequest SiteReporter::request_for(std::uint64_t now_ms, const Group& g
     ReportSiteRequest request{{local_.mesh_id, std::string(kSoftware), UINT64_MAX, own_.problems}};
     request.lost_records = lost_records_;
     SiteReport& report = request.report;
+    report.usage = own_.usage;
+    report.usage.disk_free_bytes = dialer_.usage(link_).disk_free_bytes;
     std::optional<std::uint64_t> until_ms = now_ms;
     for (const SiteReporter* each : group) {
         const LinkDefinition& link = each->link_;
         if (!link.paused && (each == this || each->clock_))
             report.interval_ms = std::min(
                 report.interval_ms, each->rounds_.may_hang_up() ? link.every_ms : keep_alive_of(link, each->tuning_));
+        report.usage.wire_bytes += dialer_.usage(link).wire_bytes;
         if (link.push.empty()) continue;
         const std::optional<std::uint64_t> complete_ms = each->completeness_.complete_until_ms();
         until_ms = std::min(until_ms, complete_ms);

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "node/gateway/links/far_socket.h"
 #include "node/gateway/links/reports/completeness.h"
 #include "node/gateway/links/rounds.h"
 
@@ -19,11 +20,12 @@ class SiteReporter {
     using Group = std::vector<const SiteReporter*>;
 
     SiteReporter(const LinkDefinition& link, const LinkTuning& tuning, const Rounds& rounds, const MeshEnd& local,
-                 const MeshEnd& far)
+                 const MeshEnd& far, Dialer& dialer)
         : link_(link),
           tuning_(tuning),
           rounds_(rounds),
           local_(local),
+          dialer_(dialer),
           completeness_(link, local.channel),
           health_(local.channel),
           call_(far.channel) {}
@@ -44,6 +46,8 @@ class SiteReporter {
     void measure(std::uint64_t now_ms);
     void ask_health();
     void ask_losses();
+    void ask_boxes();
+    void count_devices(const std::string& first, SiteUsage counted);
     bool is_behind(std::uint64_t now_ms) const;
     ReportSiteRequest request_for(std::uint64_t now_ms, const Group& group) const;
     void on_reply(const Reply& reply);
@@ -52,12 +56,13 @@ class SiteReporter {
     const LinkTuning& tuning_;
     const Rounds& rounds_;
     const MeshEnd& local_;
+    Dialer& dialer_;
     Completeness completeness_;
     RequestChannel::Call health_, call_;
-    SiteReport own_, sent_;  // the first has only this link's backlog, and the problems
+    SiteReport own_, sent_;  // the first has only this link's backlog, the problems, the boxes and the devices
     std::uint64_t lost_records_ = 0, sent_lost_records_ = 0;
     std::optional<ClockReading> clock_;
-    std::uint64_t measure_ms_ = 0, look_ms_ = 0, report_ms_ = 0;
+    std::uint64_t measure_ms_ = 0, look_ms_ = 0, report_ms_ = 0, count_ms_ = 0;
     std::optional<std::uint64_t> connected_ms_;
     bool is_connected_ = false, owes_report_ = false, is_health_due_ = false, is_stalled_ = false;
     bool is_resting_ = false;  // between two rounds

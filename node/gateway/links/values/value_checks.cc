@@ -18,8 +18,8 @@ std::uint64_t sum_of_ends(const TopicCopy& topic) {
 
 void ValueChecks::poll(Moment& moment, const Flow& push, const Flow& pull) {
     const LinkRoute& route = push.route();
-    // Such a link leaves older values out on purpose.
-    if (route.link.from_end || route.link.from_ms != 0) return;
+    // Such a link leaves older values out on purpose, or gives them other keys.
+    if (route.link.from_end || route.link.from_ms != 0 || !route.link.key_prefix.empty()) return;
     if (const auto outcome = running_ ? running_->outcome() : std::nullopt)
         conclude(moment.now_ms(), route.tuning, *outcome);
     std::erase_if(topics_, [&](const auto& each) {

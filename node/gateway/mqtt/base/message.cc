@@ -18,7 +18,6 @@ namespace {
 constexpr std::string_view kHeaderPrefix = "mqtt.";
 constexpr std::string_view kFormatHeader = "mqtt.payload_format";
 constexpr std::string_view kContentTypeHeader = "mqtt.content_type";
-constexpr std::string_view kResponseTopicHeader = "mqtt.response_topic";
 constexpr std::string_view kCorrelationHeader = "mqtt.correlation_data";
 // Put before a user property whose name begins with kHeaderPrefix.
 constexpr std::string_view kEscapePrefix = "mqtt.user.";
@@ -47,7 +46,7 @@ void add_header_as_property(Properties& properties, std::string_view name, std::
         properties.payload_format = static_cast<std::uint8_t>(value == "1");
     } else if (name == kContentTypeHeader && is_text(value)) {
         properties.content_type = value;
-    } else if (name == kResponseTopicHeader && is_topic_name(value)) {
+    } else if (name == sedge::mqtt::kResponseTopicHeader && is_topic_name(value)) {
         properties.response_topic = value;
     } else if (name == kCorrelationHeader && value.size() <= kMaxStringBytes) {
         properties.correlation_data = value;
@@ -79,7 +78,7 @@ RecordView& RecordMaker::make(const Publish& publish, std::uint64_t wall_ms, std
     }
     if (properties.payload_format) add(kFormatHeader, digit_text(*properties.payload_format));
     add(kContentTypeHeader, properties.content_type);
-    add(kResponseTopicHeader, properties.response_topic);
+    add(sedge::mqtt::kResponseTopicHeader, properties.response_topic);
     add(kCorrelationHeader, properties.correlation_data);
     return record_;
 }

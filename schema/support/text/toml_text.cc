@@ -1,12 +1,11 @@
-#include "node/io/config/config_text.h"
+#include "schema/support/text/toml_text.h"
 
 #include <algorithm>
 
-#include "node/io/config/config_values.h"
 #include "schema/support/format.h"
 #include "schema/support/utf8.h"
 
-namespace sedge::node {
+namespace sedge {
 namespace {
 
 // The size of the valid TOML string at the front of `text`, with its quotes; 0 if there is none.
@@ -43,8 +42,9 @@ Status check_depth(std::string_view text, const std::string& path) {
         if (next == '[' || next == '{') ++brackets;
         if ((next == ']' || next == '}') && brackets > 0) --brackets;
         if (dots < kMaxDepth && brackets <= kMaxDepth) continue;
-        return invalid_config(formatted("{}:{}: not valid TOML: a key or a value is nested more than 16 deep", path,
-                                        1 + std::ranges::count(text.substr(0, at), '\n')));
+        return {ErrorCode::invalid_config,
+                formatted("{}:{}: not valid TOML: a key or a value is nested more than 16 deep", path,
+                          1 + std::ranges::count(text.substr(0, at), '\n'))};
     }
     return {};
 }
@@ -53,9 +53,9 @@ Status check_depth(std::string_view text, const std::string& path) {
 
 Result<std::string_view> checked_toml(std::string_view bytes, const std::string& path) {
     auto text = utf8_text(bytes);
-    if (!text.ok()) return invalid_config(path + ": " + text.status().message);
+    if (!text.ok()) return Status{ErrorCode::invalid_config, path + ": " + text.status().message};
     if (Status depth = check_depth(*text, path); !depth.ok()) return depth;
     return text;
 }
 
-}  // namespace sedge::node
+}  // namespace sedge
