@@ -29,6 +29,13 @@ if(SEDGE_PROGRAMS)
     add_library(sedge_cli_parts STATIC ${cli_sources})
     target_link_libraries(sedge_cli_parts PUBLIC sedge_options sedge_client sedge_text sedge_scram PRIVATE PkgConfig::zmq PkgConfig::crypto PkgConfig::zlib)
     target_include_directories(sedge_cli_parts SYSTEM PRIVATE ${SEDGE_CPPZMQ_DIR})
+    # `sedge init` fills in the sample of keepalived's file.
+    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ../node/keepalived.conf)
+    file(READ ../node/keepalived.conf keepalived_text)
+    file(CONFIGURE OUTPUT keepalived_text.cc @ONLY
+        CONTENT "namespace sedge::cli { extern const char* const kKeepalivedText = R\"text(@keepalived_text@)text\"; }\n")
+    add_library(sedge_keepalived_text OBJECT ${CMAKE_CURRENT_BINARY_DIR}/keepalived_text.cc)
+    target_sources(sedge_cli_parts PRIVATE $<TARGET_OBJECTS:sedge_keepalived_text>)
     sedge_precompile(sedge_cli_parts <CLI/CLI.hpp> <nlohmann/json.hpp> <client/sedge.h>)
     add_executable(sedge_cli cli/main.cc)
     set_target_properties(sedge_cli PROPERTIES OUTPUT_NAME sedge)

@@ -267,7 +267,7 @@ Result<UserResponse> Admin::add_user(std::string_view name, const UserSettings& 
 }
 
 Result<UserResponse> Admin::alter_user(std::string_view name, const UserSettings& settings) {
-    return impl_->change_user(AlterUserRequest{name, settings.public_key, settings.password, settings.quota});
+    return impl_->change_user(AlterUserRequest{name, settings.public_key, settings.password, settings.quota, settings.keeps_old});
 }
 
 Result<UserResponse> Admin::add_permission(std::string_view user, const Permission& permission) {
@@ -305,7 +305,7 @@ Result<Revocation> revoke_user(Admin& admin, std::string_view name) {
 }
 
 Result<LinkResponse> Admin::create_link(const NewLink& link) {
-    CreateLinkRequest request{link.definition, {}, link.replace, link.credentials};
+    CreateLinkRequest request{link.definition, {}, link.replace, link.credentials, link.keeps_secrets, link.check_only};
     std::string secret_key;
     if (const std::optional<ClientKeys>& keys = link.remote_keys) {
         request.link.remote_mesh_key = to_z85(keys->mesh_key);

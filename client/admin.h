@@ -39,6 +39,7 @@ struct UserSettings {
     std::optional<std::string> public_key{};  // Z85
     std::optional<std::vector<ScramVerifier>> password{};
     QuotaChange quota{};
+    std::optional<bool> keeps_old{};  // see AlterUserRequest
 };
 
 struct NewLink {
@@ -46,6 +47,7 @@ struct NewLink {
     std::optional<ClientKeys> remote_keys{};  // for a far mesh with keys; they replace the keys in `definition`
     bool replace = false;                     // a link of this name, if there is one
     LinkCredentials credentials{};
+    bool keeps_secrets = false, check_only = false;  // see CreateLinkRequest
 };
 
 // Thread-safe.

@@ -46,7 +46,7 @@ std::string hint_for(const Context& context, const Status& status) {
     if (status.reason == ErrorReason::connection_limit) return {};
     switch (status.code) {
         case ErrorCode::not_authorized:
-            return context.keys ? "" : "use --mesh-key DIR/mesh.key --identity DIR/NAME.key_secret, or set SEDGE_MESH_KEY and SEDGE_IDENTITY";
+            return context.keys ? "" : "use --profile DIR, or --mesh-key DIR/mesh.key --identity DIR/NAME.key_secret, or set SEDGE_MESH_KEY and SEDGE_IDENTITY";
         case ErrorCode::unknown_link: return "see `sedge link list`";
         case ErrorCode::link_exists: return "see `sedge link describe`, or replace it with --replace";
         case ErrorCode::unknown_user: return "see `sedge user list`";

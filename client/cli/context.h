@@ -24,6 +24,7 @@ struct Context {
     Display display = Display::pipe;    // of stdout
     bool stderr_is_terminal = false;    // a progress line may be drawn
     std::optional<ClientKeys> keys;     // --mesh-key and --identity
+    std::string profile;                // --profile; empty: none
 
     // The chosen command, set by its callback while the command line is parsed; main() runs it afterwards and exits with
     // what it returns (an ExitCode).

@@ -7,12 +7,14 @@
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
+#include <filesystem>
 #include <new>
 
 #include "client/bench/bench.h"
 #include "client/cli/backup/commands.h"
 #include "client/cli/commands.h"
 #include "client/cli/commands/loss_commands.h"
+#include "client/cli/definitions/commands.h"
 #include "client/cli/mqtt/commands.h"
 #include "client/cli/output/complaint.h"
 #include "client/cli/completion/command.h"
@@ -28,6 +30,8 @@
 #include "client/cli/scaling/commands.h"
 #include "client/cli/security/commands.h"
 #include "client/cli/ship/command.h"
+#include "client/cli/sites/commands.h"
+#include "client/cli/sites/profile.h"
 #include "client/cli/transactions/commands.h"
 #include "client/cli/usage_errors.h"
 #include "schema/support/ipc_address.h"
@@ -61,6 +65,24 @@ Status load_keys(Context& context, std::string mesh_key, std::string identity) {
     const auto keys = read_client_keys(mesh_key, identity);
     if (keys.ok()) context.keys = *keys;
     return keys.ok() ? Status{} : keys.status();
+}
+
+// A profile on the command line goes before the variables, which may name another mesh. CLI11 reads those later.
+void forget_variables_of_mesh(const std::string& /*profile*/) {
+    for (const char* name : {"SEDGE_NODES", "SEDGE_MESH_KEY", "SEDGE_IDENTITY"}) unsetenv(name);
+}
+
+// Fills in what the options have left out.
+Status load_profile(const std::string& folder, std::string* nodes, std::string& mesh_key, std::string& identity) {
+    const Result<Profile> profile = read_profile(folder);
+    if (!profile.ok()) return profile.status();
+    if (nodes != nullptr) {
+        nodes->clear();
+        for (const std::string& box : profile->boxes) nodes->append(nodes->empty() ? "" : ",").append(node_address_of(box));
+    }
+    if (mesh_key.empty()) mesh_key = std::filesystem::path(folder) / "keys/mesh.key";
+    if (identity.empty()) identity = std::filesystem::path(folder) / "keys/admin.key_secret";
+    return {};
 }
 
 int refuse_keys(const Status& status) {
@@ -102,11 +124,13 @@ int run(int argc, char** argv) {
     app.fallthrough();
     app.failure_message(usage_failure);
     std::string nodes = "127.0.0.1:7701";
-    app.add_option("-n,--nodes", nodes, "Any nodes of the mesh, separated by commas; ipc://PATH for one on this machine")->type_name("HOST:PORT")
+    auto* nodes_option = app.add_option("-n,--nodes", nodes, "Any nodes of the mesh, separated by commas; ipc://PATH for one on this machine")->type_name("HOST:PORT")
         ->envname("SEDGE_NODES")->capture_default_str();
     std::string mesh_key, identity;
     app.add_option("--mesh-key", mesh_key, "For a secured mesh: its public key file, mesh.key")->type_name("FILE")->envname("SEDGE_MESH_KEY");
     app.add_option("--identity", identity, "For a secured mesh: your secret key file, NAME.key_secret")->type_name("FILE")->envname("SEDGE_IDENTITY");
+    app.add_option("--profile", context.profile, "A folder of `sedge init`, which gives the nodes and the admin's keys")->type_name("DIR")->envname("SEDGE_PROFILE")
+        ->trigger_on_parse()->each(forget_variables_of_mesh);
     app.add_flag("--json", context.json, "Print JSON: one document, or one line for each record");
     std::string timeout = "10s";
     auto* timeout_option =
@@ -116,6 +140,8 @@ int run(int argc, char** argv) {
             ->type_name("DURATION")
             ->capture_default_str();
 
+    add_init_command(app, context);
+    definitions::add_definition_commands(app, context);
     add_topic_commands(app, context);
     add_produce_command(app, context);
     add_consume_command(app, context);
@@ -152,13 +178,18 @@ int run(int argc, char** argv) {
         return app.exit(error) == 0 ? kDone : kUsage;
     }
     if (app.got_subcommand("completion")) return context.action();  // runs at every start of a shell, whatever the variables say
+    // These may be about to write the files that the variables name.
+    const bool needs_no_mesh = app.got_subcommand("security") || app.got_subcommand("init");
+    if (!needs_no_mesh && (app.count("--profile") > 0 || !context.profile.empty())) {  // an unset shell variable must not mean the default node
+        if (const Status status = load_profile(context.profile, nodes_option->count() == 0 ? &nodes : nullptr, mesh_key, identity); !status.ok())
+            return refuse_usage("--profile: " + status.message);
+    }
     for (const std::string& part : split_nodes(nodes))  // "a:7701, b:7701", or a \r from a file written on Windows
         for (std::string& node : split_nodes(trimmed(part))) context.nodes.push_back(std::move(node));
     context.timeout_given = timeout_option->count() > 0;
     context.timeout_ms = static_cast<std::uint32_t>(std::min<std::uint64_t>(parse_duration_ms(timeout).value_or(0), UINT32_MAX));
     if (const auto wrong = check(context, timeout); !wrong.empty()) return refuse_usage(wrong);
-    // `security init` may be about to write the files that the variables name.
-    if (const Status keys = app.got_subcommand("security") ? Status{} : load_keys(context, mesh_key, identity); !keys.ok())
+    if (const Status keys = needs_no_mesh ? Status{} : load_keys(context, mesh_key, identity); !keys.ok())
         return refuse_keys(keys);
     return context.action ? context.action() : static_cast<int>(kUsage);
 }

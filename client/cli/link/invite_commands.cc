@@ -12,6 +12,7 @@
 #include "client/cli/parse.h"
 #include "client/cli/security/commands.h"
 #include "client/cli/security/new_key_files.h"
+#include "client/cli/security/permission_text.h"
 #include "schema/batch/crc32c.h"
 #include "schema/remote/remote_rules.h"
 #include "schema/support/join.h"
@@ -36,41 +37,6 @@ struct InviteArguments {
     QuotaChange quota;
 };
 
-Result<Permission> permission_template_of(const std::string& text) {
-    const std::size_t colon = text.find(':');
-    const std::optional<Operation> operation = operation_from(lower_case(text.substr(0, colon)));
-    if (!operation || colon == std::string::npos)
-        return Status{ErrorCode::bad_request,
-                      "--allow: '" + std::string(excerpt(text)) + "' is not a permission such as 'manage:{user}.*'"};
-    const std::string rest = text.substr(colon + 1);
-    const auto named = parse_pair(rest);
-    if (const auto kind = named ? resource_kind_from(named->first) : std::nullopt)
-        return Permission{*operation, *kind, named->second};
-    const std::size_t keys_at = rest.find(':');
-    if (keys_at + 1 == rest.size())
-        return Status{ErrorCode::bad_request,
-                      "--allow: '" + std::string(excerpt(text)) + "' has no keys behind its last ':'"};
-    return Permission{*operation, ResourceKind::topic, rest.substr(0, keys_at),
-                      keys_at == std::string::npos ? "" : rest.substr(keys_at + 1)};
-}
-
-Result<std::vector<std::string>> hub_addresses(Admin& admin, std::vector<std::string> given) {
-    if (given.empty()) {
-        const auto info = admin.cluster_info();
-        if (!info.ok()) return info.status();
-        for (const NodeInfo& each : info->nodes) {
-            if (each.state != "left" && given.size() < limits::kMaxLinkRemotes) given.push_back(each.address);
-        }
-    }
-    for (std::string& each : given) {
-        if (each.starts_with("tcp://")) each.erase(0, each.find("//") + 2);
-        if (!is_link_endpoint(each) || given.size() > limits::kMaxLinkRemotes)
-            return Status{ErrorCode::bad_request, "give 1 to 8 addresses as --address HOST:PORT; '" +
-                                                      std::string(excerpt(each)) + "' cannot be used"};
-    }
-    return given;
-}
-
 // The file is written first, so that no invitation exists whose key is lost.
 int invite_create(const Context& context, const InviteArguments& arguments) {
     const auto lifetime_ms = parse_duration_ms(arguments.expires);
@@ -79,8 +45,8 @@ int invite_create(const Context& context, const InviteArguments& arguments) {
     const auto& [connections, bytes_in, bytes_out] = arguments.quota;
     request.quota = {connections.value_or(0), bytes_in.value_or(0), bytes_out.value_or(0)};
     for (const std::string& each : arguments.allow) {
-        const Result<Permission> permission = permission_template_of(each);
-        if (!permission.ok()) return refuse_usage(permission.status().message);
+        const Result<Permission> permission = parse_permission(each);
+        if (!permission.ok()) return refuse_usage("--allow: " + permission.status().message);
         request.permissions.push_back(*permission);
     }
     const ConnectOptions connect = context.connect_options();

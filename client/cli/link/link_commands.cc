@@ -4,15 +4,15 @@
 #include <utility>
 
 #include "client/cli/clocks.h"
+#include "client/cli/definitions/mesh_state.h"
 #include "client/cli/link/commands.h"
+#include "client/cli/link/link_settings.h"
 #include "client/cli/link/link_text.h"
 #include "client/cli/output/complaint.h"
 #include "client/cli/output/output.h"
-#include "client/cli/parse.h"
-#include "schema/remote/remote_rules.h"
+#include "schema/support/closest_name.h"
 #include "schema/support/quantity.h"
 #include "schema/support/text/link_json.h"
-#include "schema/support/text/parse_time.h"
 #include "schema/topics/topic_pattern.h"
 
 namespace sedge::cli {
@@ -21,81 +21,6 @@ namespace {
 constexpr std::uint64_t kLinkConnectWaitMs = 2'000, kLinkPollMs = 50;
 
 int print_link_line(const std::string& line) { return print(line + "\n") ? kDone : kLeftUndone; }
-
-// No name has a comma, so "a,b" can only be a list.
-std::vector<std::string> link_list_items(const std::vector<std::string>& given) {
-    std::vector<std::string> items;
-    for (std::string_view rest : given) {
-        for (std::size_t comma = 0; comma != std::string_view::npos; rest.remove_prefix(comma + 1)) {
-            comma = rest.find(',');
-            items.emplace_back(trimmed(rest.substr(0, comma)));
-        }
-    }
-    return items;
-}
-
-Status read_link_priorities(const std::vector<std::string>& given, LinkDefinition& link) {
-    for (const std::string& each : link_list_items(given)) {
-        const auto pair = parse_pair(each);
-        const auto number = parse_whole_number(pair ? pair->second : each);
-        if (!number || *number > limits::kMaxLinkPriority) {
-            return {ErrorCode::invalid_config, "--priority: '" + std::string(excerpt(each)) +
-                                                   "' is neither a number from 0 to 1000 nor PATTERN=NUMBER"};
-        }
-        const auto priority = static_cast<std::uint32_t>(*number);
-        if (pair) {
-            link.topic_priorities.push_back({pair->first, priority});
-        } else {
-            link.priority = priority;
-        }
-    }
-    return {};
-}
-
-Status read_link_start(std::string_view from, LinkDefinition& link) {
-    link.from_end = from == "end" || from == "latest";
-    if (link.from_end || from == "beginning" || from == "earliest") return {};
-    const auto time_ms = parse_time(from.substr(from.starts_with('@') ? 1 : 0), unix_time_ms());
-    if (!time_ms.ok())
-        return {ErrorCode::invalid_config, "--from takes beginning, end or a time: " + time_ms.status().message};
-    link.from_ms = std::max<std::uint64_t>(*time_ms, 1);
-    return {};
-}
-
-Result<NewLink> link_of(const LinkArguments& arguments) {
-    if (arguments.push.empty() && arguments.pull.empty())
-        return Status{ErrorCode::invalid_config, "say what to copy: --push PATTERN, --pull PATTERN, or both"};
-    // An unset shell variable must not send a site's records into another topic.
-    if (arguments.as == "") return Status{ErrorCode::invalid_config, "--as is empty; leave it out to keep the names"};
-    LinkDefinition link{.name = arguments.name,
-                        .remotes = link_list_items(arguments.remotes),
-                        .push = link_list_items(arguments.push),
-                        .pull = link_list_items(arguments.pull),
-                        .as = arguments.as.value_or(""),
-                        .rate = arguments.rate.value_or(0),
-                        .keep_until_sent = arguments.keep_until_sent,
-                        .compression = arguments.compression,
-                        .paused = arguments.paused,
-                        .keys = arguments.keys};
-    if (arguments.every) {
-        const auto every_ms = parse_duration_ms(*arguments.every);
-        if (!every_ms) return Status{ErrorCode::invalid_config, wrong_duration("--every", *arguments.every)};
-        link.every_ms = *every_ms;
-    }
-    if (arguments.keep_alive) {
-        link.keep_alive_ms = parse_duration_ms(*arguments.keep_alive).value_or(0);
-        if (link.keep_alive_ms == 0)
-            return Status{ErrorCode::invalid_config, wrong_duration("--keep-alive", *arguments.keep_alive)};
-    }
-    Status status = read_link_priorities(arguments.priorities, link);
-    if (status.ok()) status = read_link_start(arguments.from, link);
-    NewLink wanted{.definition = std::move(link), .replace = arguments.replace};
-    if (status.ok()) status = read_remote(arguments.remote, wanted);
-    if (status.ok()) status = check_link(wanted.definition);
-    if (status.ok()) status = check_link_credentials(wanted.definition, wanted.credentials);
-    if (!status.ok()) return status;
-    return wanted;
-}
 
 int report_link_failure(const Context& context, Admin& admin, const char* verb, const std::string& name,
                         Status status) {
@@ -108,21 +33,6 @@ int report_link_failure(const Context& context, Admin& admin, const char* verb, 
         status.message += did_you_mean(name, names);
     }
     return report_failure(context, std::string(verb) + " link " + std::string(excerpt(name)), status, node);
-}
-
-// A link is meant to outlast outages, so a stall is a warning and no failure.
-void warn_if_link_stalls(Admin& admin, const std::string& name) {
-    for (const std::uint64_t deadline_ms = monotonic_ms() + kLinkConnectWaitMs; monotonic_ms() < deadline_ms;) {
-        const auto listed = admin.list_links(name);
-        if (!listed.ok() || listed->empty()) return;
-        const LinkStatus& status = listed->front().status;
-        if (status.stall) {
-            complain("warning: link " + name + " is stored, but stalled, and keeps trying: " + status.stall->message +
-                     " [" + status.stall->reason + "]");
-        }
-        if (status.state != LinkState::connecting) return;
-        std::this_thread::sleep_for(std::chrono::milliseconds(kLinkPollMs));
-    }
 }
 
 // A link waits for a topic that comes later, so a mistyped name would look caught up.
@@ -152,11 +62,29 @@ int alter_link_with(const Context& context, const AlterLinkRequest& request, con
 
 }  // namespace
 
+// A link is meant to outlast outages, so a stall is a warning and no failure.
+void warn_if_link_stalls(Admin& admin, const std::string& name) {
+    for (const std::uint64_t deadline_ms = monotonic_ms() + kLinkConnectWaitMs; monotonic_ms() < deadline_ms;) {
+        const auto listed = admin.list_links(name);
+        if (!listed.ok() || listed->empty()) return;
+        const LinkStatus& status = listed->front().status;
+        if (status.stall) {
+            complain("warning: link " + name + " is stored, but stalled, and keeps trying: " + status.stall->message +
+                     " [" + status.stall->reason + "]");
+        }
+        if (status.state != LinkState::connecting) return;
+        std::this_thread::sleep_for(std::chrono::milliseconds(kLinkPollMs));
+    }
+}
+
 int link_create(const Context& context, const LinkArguments& arguments) {
-    const Result<NewLink> wanted = link_of(arguments);
+    const Result<NewLink> wanted = link_of(arguments, false);
     if (!wanted.ok()) return refuse_usage(wanted.status().message);
     Admin admin(context.connect_options(), context.timeout_ms);
-    const auto change = admin.create_link(*wanted);
+    const auto level = needs_feature_level_5(wanted->definition)
+                           ? definitions::await_feature_level_5(admin, context.timeout_ms)
+                           : ClusterInfoResponse{};
+    const auto change = level.ok() ? admin.create_link(*wanted) : level.status();
     if (!change.ok()) return report_link_failure(context, admin, "create", arguments.name, change.status());
     const int code = print_link_change(context, *change, arguments.replace ? "stored" : "created",
                                        "exists already, with this definition");
@@ -191,10 +119,35 @@ int link_resume(const Context& context, const LinkArguments& arguments) {
                            "is not paused, and goes on at once");
 }
 
-int link_alter(const Context& context, const LinkArguments& arguments) {
-    if (!arguments.rate && !arguments.priority) return refuse_usage("say what to change: --rate, --priority, or both");
-    return alter_link_with(context, {.link = arguments.name, .rate = arguments.rate, .priority = arguments.priority},
-                           "alter", "altered", "has these settings already");
+int link_alter(const Context& context, const LinkArguments& arguments, const Settings& given) {
+    if (given.empty() && arguments.unset.empty())
+        return refuse_usage("say what to change; see `sedge link alter --help`");
+    // These two change while the link stays connected.
+    const auto priority =
+        arguments.priorities.size() == 1 ? parse_whole_number(arguments.priorities.front()) : std::nullopt;
+    if (priority > limits::kMaxLinkPriority) return refuse_usage("--priority: must be 0 to 1000");
+    if (arguments.unset.empty() && given.size() == (arguments.rate ? 1U : 0U) + (priority ? 1U : 0U)) {
+        return alter_link_with(context, {.link = arguments.name, .rate = arguments.rate, .priority = priority}, "alter",
+                               "altered", "has these settings already");
+    }
+    Admin admin(context.connect_options(), context.timeout_ms);
+    const auto level = definitions::await_feature_level_5(admin, context.timeout_ms);
+    const auto links = level.ok() ? admin.list_links(arguments.name) : level.status();
+    if (!links.ok()) return report_link_failure(context, admin, "alter", arguments.name, links.status());
+    Settings settings = overlaid(link_settings_of(links->front().link), given);
+    const std::vector<std::string> known = link_setting_keys();
+    for (const std::string& each : arguments.unset) {
+        const std::string key = folded_name(each);
+        if (!std::ranges::contains(known, key))
+            return refuse_usage("--unset: a link has no option '" + each + "'" + did_you_mean(key, known));
+        std::erase_if(settings, [&key](const Setting& setting) { return setting.key == key; });
+    }
+    Result<NewLink> wanted = link_from(arguments.name, settings, {}, true);
+    if (!wanted.ok()) return refuse_usage(wanted.status().message);
+    wanted->definition.paused = links->front().link.paused;
+    const auto change = admin.create_link(*wanted);
+    if (!change.ok()) return report_link_failure(context, admin, "alter", arguments.name, change.status());
+    return print_link_change(context, *change, "altered", "has these settings already");
 }
 
 int link_delete(const Context& context, const LinkArguments& arguments) {

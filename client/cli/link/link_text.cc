@@ -94,6 +94,8 @@ void add_link_definition_lines(const LinkInfo& info, LinkLines& lines) {
     if (!link.pull.empty()) lines.emplace_back("pull", join(link.pull));
     if (!link.keys.empty()) lines.emplace_back("keys", printable(join(link.keys)));
     if (!link.as.empty()) lines.emplace_back("as", link.as);
+    if (!link.pull_as.empty()) lines.emplace_back("pull as", link.pull_as);
+    if (!link.key_prefix.empty()) lines.emplace_back("key prefix", link.key_prefix);
     if (link.from_end || link.from_ms != 0)
         lines.emplace_back("from", link.from_end ? "end" : "@" + std::to_string(link.from_ms));
     lines.emplace_back("rate limit", link.rate == 0 ? "-" : format_size_bytes(link.rate) + "/s");

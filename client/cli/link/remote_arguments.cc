@@ -100,7 +100,9 @@ Status read_credential_files(const RemoteArguments& arguments, LinkCredentials& 
 Status read_invitation(const std::string& path, NewLink& link) {
     const Result<std::string> text = read_option_text("--invitation", path, kMaxOptionFileBytes);
     const Result<InvitationFile> invitation = text.ok() ? parse_invitation(*text) : text.status();
-    if (!invitation.ok()) return invitation.status();
+    if (!invitation.ok()) return remote_mistake((text.ok() ? "--invitation: " : "") + invitation.status().message);
+    if (!invitation->site.empty())
+        return remote_mistake("--invitation: the file is a site's ticket; use `sedge site join`");
     if (link.definition.remotes.empty()) link.definition.remotes = invitation->remotes;
     link.definition.remote_mesh_key = invitation->mesh_key;
     link.credentials.invitation_key = invitation->secret_key;
@@ -178,7 +180,9 @@ Status read_remote(const RemoteArguments& arguments, NewLink& link) {
     }
     if (Status status = arguments.proxy ? read_proxy(*arguments.proxy, link) : Status{}; !status.ok()) return status;
     if (Status status = read_credential_files(arguments, link.credentials); !status.ok()) return status;
-    if (!arguments.mesh_key || !arguments.identity) return {};
+    if (!arguments.mesh_key && !arguments.identity) return {};
+    if (!arguments.mesh_key || !arguments.identity)
+        return remote_mistake("give both --remote-mesh-key and --remote-identity");
     const Result<ClientKeys> keys = read_client_keys(*arguments.mesh_key, *arguments.identity);
     if (!keys.ok()) return remote_mistake("the keys for the far mesh: " + keys.status().message);
     link.remote_keys = *keys;

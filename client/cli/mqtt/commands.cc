@@ -34,6 +34,10 @@ void add_mqtt_commands(CLI::App& app, Context& context) {
     publishing->add_option("value", arguments->value, "The payload")->required();
     publishing->add_flag("-r,--retain", arguments->retain,
                          "Keep it for later subscribers; an empty value clears the retained message");
+    publishing->add_option("--expires", arguments->expires, "No subscriber gets it after this time, such as 5m")
+        ->type_name("DURATION");
+    publishing->add_flag("--wait", arguments->waits,
+                         "At a hub: wait until the site has stored it, or until --expires or a given --timeout");
     run(publishing, context, arguments, mqtt_publish);
 
     auto* retained =

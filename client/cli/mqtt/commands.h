@@ -1,6 +1,7 @@
 // `sedge mqtt ...`. Each function returns an ExitCode.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "client/cli/context.h"
@@ -18,7 +19,8 @@ struct MqttArguments {
     std::string filter, topic;  // of a rule
     std::string client_id;
     std::string mqtt_topic, value;  // of a message
-    bool retain = false;
+    std::optional<std::string> expires;
+    bool retain = false, waits = false;
 };
 
 int mqtt_rule_add(const Context& context, const MqttArguments& arguments);

@@ -11,6 +11,8 @@
 #include "client/cli/output/complaint.h"
 #include "client/cli/output/output.h"
 #include "client/cli/output/table.h"
+#include "client/cli/sites/pulled_commands.h"
+#include "client/cli/sites/ticket.h"
 #include "client/producer.h"
 #include "schema/mqtt/mqtt_rule.h"
 #include "schema/mqtt/retained_record.h"
@@ -34,7 +36,12 @@ class MqttMessages {
 
     // Creates the topic if it is missing.
     Result<std::string> topic_for(const std::string& name, bool retain);
-    std::future<Delivery> send(const std::string& topic, const std::string& name, std::string_view value, bool retain);
+    std::future<Delivery> send(const std::string& topic, const std::string& name, std::string_view value, bool retain,
+                               std::uint64_t expiry_s = 0);
+    // Of a message in the topic that sites pull.
+    Status check_command(const std::string& name);
+    // `patience_ms` 0: for ever.
+    Status await_site(const std::string& site, const Delivery& stored, std::uint64_t patience_ms);
     // Brings listing() up to date. Each call must have the same filter.
     Status list(const std::string& filter);
     const mqtt::RetainedListing& listing() const { return listing_; }
@@ -70,9 +77,11 @@ Result<std::string> MqttMessages::topic_for(const std::string& name, bool retain
 }
 
 std::future<Delivery> MqttMessages::send(const std::string& topic, const std::string& name, std::string_view value,
-                                         bool retain) {
+                                         bool retain, std::uint64_t expiry_s) {
     ProducerRecord record{topic, as_bytes(name), as_bytes(value), {}, timestamp_ms_};
     if (retain) record.headers.push_back({mqtt::kRetainHeader, as_bytes("1")});
+    const std::string expiry = std::to_string(expiry_s);
+    if (expiry_s != 0) record.headers.push_back({mqtt::kExpiryHeader, as_bytes(expiry)});
     std::string version;
     if (const auto old = listing_.messages().find(name); old != listing_.messages().end()) {
         replaced_[name] = old->second.timestamp_ms;
@@ -80,6 +89,35 @@ std::future<Delivery> MqttMessages::send(const std::string& topic, const std::st
     }
     if (!version.empty()) record.headers.push_back({mqtt::kVersionHeader, as_bytes(version)});
     return producer_.submit(record);
+}
+
+// A site has a topic of that name too, whose rules do not begin with '+'. A user who may not list the rules and the
+// sites goes on without the check.
+Status MqttMessages::check_command(const std::string& name) {
+    const auto rules = mesh_.mqtt_rules();
+    const auto is_of_hub = [&name](const MqttRule& each) {
+        return each.topic == kDownTopic && each.filter.starts_with("+/") && mqtt::matches(each.filter, name);
+    };
+    if (!rules.ok() || std::ranges::none_of(*rules, is_of_hub)) return {};
+    const std::string site = name.substr(0, name.find('/'));
+    const Reply reply = mesh_.call({}, ListSitesRequest{});
+    if (!reply.status.ok()) return reply.status.code == ErrorCode::not_authorized ? Status{} : reply.status;
+    std::vector<std::string> names;
+    for (const SiteInfo& each : std::get<SitesResponse>(reply.body).sites) names.push_back(each.name);
+    if (std::ranges::contains(names, site)) return {};
+    return {ErrorCode::bad_request, formatted("the hub has no site '{}'{}", excerpt(site), did_you_mean(site, names))};
+}
+
+Status MqttMessages::await_site(const std::string& site, const Delivery& stored, std::uint64_t patience_ms) {
+    constexpr std::chrono::milliseconds kPause{100};
+    for (const std::uint64_t end_ms = monotonic_ms() + patience_ms;; std::this_thread::sleep_for(kPause)) {
+        const Result<Offset> pulled = pulled_until(mesh_, site, stored.partition);
+        if (!pulled.ok()) return pulled.status();
+        if (*pulled > stored.offset) return {};
+        if (patience_ms != 0 && monotonic_ms() >= end_ms)
+            return {ErrorCode::unconfirmed,
+                    formatted("the site has not confirmed it yet; see `sedge site describe {}`", site)};
+    }
 }
 
 Status MqttMessages::list(const std::string& filter) {
@@ -170,20 +208,33 @@ int mqtt_publish(const Context& context, const MqttArguments& arguments) {
     const std::string quoted = "'" + std::string(excerpt(name)) + "'";
     if (const auto problem = mqtt::topic_name_problem(name))
         return refuse_usage("the MQTT topic " + quoted + " is invalid: " + std::string(*problem));
+    const std::uint64_t expiry_ms = parse_duration_ms(arguments.expires.value_or("")).value_or(0),
+                        expiry_s = expiry_ms / 1'000;
+    if (arguments.expires && (expiry_s == 0 || expiry_s > UINT32_MAX))
+        return refuse_usage("--expires takes a time of at least 1s, such as 5m");
     const Context timed = with_given_timeout(context);
     MqttMessages messages(timed);
     const bool needs_rule = name.starts_with('$') && !arguments.value.empty();  // clearing needs none
     Result<std::string> topic = messages.topic_for(name, arguments.retain && !needs_rule);
     if (topic.ok() && needs_rule) topic = messages.topic_for(name, arguments.retain);
     if (!topic.ok()) return report_failure(context, "publish to " + quoted, topic.status());
+    const std::string site = name.substr(0, name.find('/'));
+    if (const Status status = *topic == kDownTopic ? messages.check_command(name) : Status{}; !status.ok())
+        return report_failure(context, "publish to " + quoted, status);
+    if (arguments.waits && *topic != kDownTopic)
+        return refuse_usage("--wait: " + quoted +
+                            " goes down to no site; a command is SITE/TOPIC, for a filter of `sedge site add --down`");
     if (arguments.retain) (void)messages.list(name);  // a user that may only write goes on without
-    const Delivery stored = messages.send(*topic, name, arguments.value, arguments.retain).get();
+    const Delivery stored = messages.send(*topic, name, arguments.value, arguments.retain, expiry_s).get();
     if (!stored.status.ok()) return report_failure(context, "publish to " + quoted, stored.status);
     const std::string text =
         context.json ? mqtt_published_json(name, *topic, stored.partition, stored.offset, JsonStyle::indented)
                      : formatted("{} stored in {}, partition {}, offset {}\n", printable(quoted), *topic,
                                  stored.partition.value, stored.offset.value);
     if (!print(text)) return kLeftUndone;
+    const std::uint64_t patience_ms = context.timeout_given ? context.timeout_ms : expiry_ms;
+    if (const Status status = arguments.waits ? messages.await_site(site, stored, patience_ms) : Status{}; !status.ok())
+        return report_failure(context, "wait for the site " + site, status);
     return !arguments.retain || messages.await_listing(name, {name}, arguments.value) ? kDone : complain_of_listing();
 }
 

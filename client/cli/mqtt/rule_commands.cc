@@ -1,21 +1,38 @@
 // `sedge mqtt rule ...`: the work.
 #include "client/cli/mqtt/commands.h"
+
+#include <utility>
 #include "client/cli/one_request.h"
 #include "client/cli/output/complaint.h"
 #include "client/cli/output/output.h"
 #include "client/cli/output/table.h"
+#include "client/cli/sites/ticket.h"
+#include "schema/mqtt/mqtt_rule.h"
 #include "schema/support/format.h"
+#include "schema/support/join.h"
 #include "schema/support/printable.h"
 #include "schema/support/text/mqtt_json.h"
 
 namespace sedge::cli {
 namespace {
 
+// A site's messages go on to the hub from the topics that store them now.
+void extend_uplink(backup::MeshCalls& calls, LinkDefinition link, const std::vector<MqttRule>& rules) {
+    const std::vector<std::string> topics = topics_to_push(link, rules);
+    if (std::exchange(link.push, topics) == topics) return;
+    const Status status =
+        calls.call({}, CreateLinkRequest{.link = link, .replace = true, .keeps_secrets = true}).status;
+    complain(status.ok() ? "note: the link 'hub' now pushes " + join(topics, ", ")
+                         : "warning: the link 'hub' does not follow the rule, so run `sedge site join` again: " +
+                               status.message);
+}
+
 // A link keeps the order within a topic, and a rule moves an MQTT topic to another one.
-void warn_of_backlogs(backup::MeshCalls& calls) {
+void follow_rules(backup::MeshCalls& calls, const MqttRulesResponse& rules) {
     const Reply reply = calls.call({}, ListLinksRequest{});
     if (!reply.status.ok()) return;
     for (const LinkInfo& each : std::get<ListLinksResponse>(reply.body).links) {
+        if (is_uplink(each.link)) extend_uplink(calls, each.link, mqtt::all_rules(rules));
         if (each.link.push.empty() || each.status.lag_records == 0) continue;
         complain(
             formatted("warning: the link '{}' has a lag of {} records, which the next messages of a moved MQTT topic "
@@ -28,7 +45,7 @@ void warn_of_backlogs(backup::MeshCalls& calls) {
 int request_mqtt_rules(const Context& context, const RequestBody& request, const std::string& what,
                        const std::string& done, const std::string& unchanged) {
     const auto show = [&](backup::MeshCalls& calls, const MqttRulesResponse& response) {
-        if (response.changed) warn_of_backlogs(calls);
+        if (response.changed) follow_rules(calls, response);
         Table table({"FILTER", "TOPIC", "FROM"});
         for (const auto& [list, source] :
              {std::pair(&response.rules, "mesh"), std::pair(&response.file_rules, "file")}) {

@@ -128,6 +128,9 @@ void add_user_commands(CLI::App& app, Context& context) {
     alter->add_flag("--remove-key", arguments->removes_key, "Revoke the user's key")->excludes("--out", "--public-key");
     alter->add_flag("--remove-password", arguments->removes_password, "Revoke the user's password")
         ->excludes("--password-stdin");
+    auto* keeping = alter->add_flag("--keep-old", arguments->keeps_old,
+                                    "The replaced key or password stays valid beside the new one");
+    alter->add_flag("--drop-old", arguments->drops_old, "End what --keep-old has kept")->excludes(keeping);
     run(alter, context, arguments, user_alter);
 
     auto* revoke = add(*user, "revoke", "Void all that a stolen device holds: its key, password and certificates",

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "client/cli/context.h"
+#include "client/cli/security/new_key_files.h"
 #include "schema/access.h"
 
 namespace CLI {
@@ -30,6 +31,7 @@ struct TlsArguments {
     int days = 825;  // the most that Apple's devices accept of a server
 };
 int security_tls(const Context& context, const TlsArguments& arguments);
+Result<std::vector<WrittenCertificate>> write_tls_files(const TlsArguments& arguments);
 
 void add_quota_options(CLI::App& command, QuotaChange& quota);
 
@@ -40,6 +42,7 @@ struct UserArguments {
     bool reads_password = false;
     bool removes_key = false;
     bool removes_password = false;
+    bool keeps_old = false, drops_old = false;
     QuotaChange quota;
 };
 int user_add(const Context& context, const UserArguments& arguments);
@@ -69,5 +72,7 @@ int acl_remove(const Context& context, const AclArguments& arguments);
 
 // The user of this name, or all users if `name` is empty.
 Result<std::vector<UserInfo>> find_users(Admin& admin, const std::string& name);
+// Z85, from the same or from the path of a key file.
+Result<std::string> public_key_in(const std::string& argument);
 
 }  // namespace sedge::cli

@@ -7,6 +7,7 @@
 
 #include "client/cli/input/line_reader.h"
 #include "schema/support/format.h"
+#include "schema/support/scram/verifier.h"
 #include "schema/support/utf8.h"
 
 namespace sedge::cli {
@@ -58,6 +59,14 @@ Result<std::string> read_password_from_stdin() {
     }
     typed.resize(typed.find('\0'));
     return checked_password(std::move(typed));
+}
+
+Result<std::vector<ScramVerifier>> verifiers_for(std::string_view password, const std::vector<ScramVerifier>& stored) {
+    // An imported hash gives way to verifiers that SCRAM can use.
+    if (stored.empty() || stored.front().mechanism == ScramMechanism::mosquitto) return derive_verifiers(password);
+    const ScramVerifier& first = stored.front();
+    const Result<ScramVerifier> derived = derive_verifier(password, first.mechanism, first.salt, first.iterations);
+    return derived.ok() && *derived == first ? stored : derive_verifiers(password);
 }
 
 }  // namespace sedge::cli

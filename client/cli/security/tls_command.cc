@@ -127,14 +127,17 @@ std::string describe_certificates(const std::filesystem::path& directory,
 
 }  // namespace
 
-int security_tls(const Context& context, const TlsArguments& arguments) {
+Result<std::vector<WrittenCertificate>> write_tls_files(const TlsArguments& arguments) {
     const auto orders = orders_of(arguments);
-    if (!orders.ok()) return refuse_usage("security tls: " + orders.status().message);
+    return orders.ok() ? write_certificates(arguments.directory, *orders) : orders.status();
+}
+
+int security_tls(const Context& context, const TlsArguments& arguments) {
     // A certificate's start has whole seconds, and must follow a revocation that was made a moment ago.
     if (!arguments.clients.empty())
         std::this_thread::sleep_until(std::chrono::ceil<std::chrono::seconds>(std::chrono::system_clock::now()) +
                                       std::chrono::milliseconds(20));
-    const auto written = write_certificates(arguments.directory, *orders);
+    const auto written = write_tls_files(arguments);
     if (!written.ok()) return refuse_usage("security tls: " + written.status().message);
     return print(context.json ? json_of_certificates(*written)
                               : describe_certificates(arguments.directory, *written, arguments.hosts))

@@ -77,7 +77,7 @@ def test_mistakes_are_named_and_store_nothing(node, tmp_path):
         said = complaint(sedge, 2, *create, *words)
         assert cause in said and "\x1b" not in said
     assert "its own mesh" in complaint(sedge, 1, "create", "hub", "--remote", node.address, "--push", "t")
-    assert "--rate" in complaint(sedge, 2, "alter", "hub")
+    assert "say what to change" in complaint(sedge, 2, "alter", "hub")
     assert sedge.json("link", "list") == {"links": []}
     assert b"unencrypted" in sedge.run("link", *create, "--push", "t", "--no-wait", *remote_keys(far)).stderr
     assert sedge.advice("link_secret_unsealed")

@@ -1,0 +1,112 @@
+"""Sites that `sedge init` has made join a hub with their tickets."""
+
+import pytest
+
+from harness import Sedge, wait_until
+from harness.profiles import ProfileSite, write_site_file
+from link_support import create_link, wait_for_link, write
+
+
+@pytest.fixture
+def hub(new_node, tmp_path):
+    return ProfileSite(new_node, tmp_path / "hub")
+
+
+@pytest.fixture
+def oslo(new_node, tmp_path, hub):
+    site = ProfileSite(new_node, tmp_path / "oslo")
+    hub.add_site(site)
+    site.run("apply", write_site_file(tmp_path))
+    return site
+
+
+def at_hub(hub, count):
+    return hub.lines("consume", "sites.up", "-n", count, "-f", "%k %v\\n")
+
+
+def stall_of(site):
+    return (site.json("link", "describe", "hub")["stall"] or {}).get("reason")
+
+
+def test_messages_cross_the_prefix_and_everything_can_run_again(hub, oslo, tmp_path):
+    reply = ["-V", "5", "-D", "publish", "response-topic", "cmd/boiler/reply"]
+    oslo.mqtt("pub", "boiler", "-t", "plant/boiler", "-m", "71", "-r", *reply)
+    assert at_hub(hub, 1) == ["oslo/plant/boiler 71"]
+    assert "oslo/cmd/boiler/reply" in hub.lines("consume", "sites.up", "-n", 1, "-f", "%h\\n")[0]
+    wait_until(lambda: "oslo/plant/boiler" in hub.run("mqtt", "retained", "list").stdout.decode(), "it is retained")
+
+    assert hub.add_site(oslo).stdout.startswith(b"nothing to change")
+    assert oslo.lines("site", "join", oslo.folder / "ticket")[0] == "nothing to change"
+    assert oslo.lines("apply", tmp_path / "site.toml", "--check", "--prune") == ["nothing to change"]
+
+    oslo.run("mqtt", "rule", "add", "plant/boiler/alarm", "alarms")
+    oslo.mqtt("pub", "boiler", "-t", "plant/boiler/alarm", "-m", "hot")
+    assert at_hub(hub, 2)[1] == "oslo/plant/boiler/alarm hot"
+    silent = wait_until(lambda: hub.json("site", "sensors", "--silent", "1s")["sensors"], "a sensor is silent")
+    assert (silent[0]["site"], silent[0]["sensor"]) == ("oslo", "plant/boiler")
+
+
+def test_a_command_can_be_followed_to_its_device(new_node, hub, oslo, tmp_path):
+    hub.run("site", "add", "bergen", "--down", "cmd/#", "--out", tmp_path / "bergen.ticket")
+    oslo.mqtt("sub", "pump", "-c", "-t", "cmd/pump/#", "-E")
+    assert b"did you mean 'oslo'" in hub.run("mqtt", "publish", "olso/cmd/pump", "stop", ok=False).stderr
+    hub.run("mqtt", "publish", "bergen/cmd/pump", "stop")
+    hub.run("mqtt", "publish", "oslo/cmd/pump", "late", "--expires", "1s")
+    hub.run("mqtt", "publish", "oslo/cmd/pump", "start", "--expires", "5m", "--wait")
+    assert [hub.json("site", "describe", each)["waiting_commands"] for each in ("oslo", "bergen")] == [0, 1]
+    wait_until(lambda: (hub.json("site", "describe", "oslo")["usage"] or {}).get("waiting_messages"), "it waits")
+    assert oslo.mqtt("sub", "pump", "-c", "-v", "-t", "cmd/pump/#", "-C", "1") == ["cmd/pump start"]
+    assert oslo.lines("consume", "sites.down", "-e") == ["late", "start"]
+
+
+def test_a_new_box_displaces_the_former_one_and_a_ticket_can_be_cancelled(new_node, hub, oslo, tmp_path):
+    ticket, thief = oslo.folder / "ticket", Sedge(new_node("thief").start())
+    wait_until(lambda: hub.json("site", "describe", "oslo")["mesh_id"], "the site has reported")
+    thief.run("site", "join", ticket)
+    wait_until(lambda: stall_of(oslo) == "fenced", "the former box is refused")
+    assert "--renew" in hub.advice("site_problem")
+
+    stolen = tmp_path / "stolen"
+    stolen.write_bytes(ticket.read_bytes())
+    hub.add_site(oslo, "--renew")
+    hub.run("site", "forget", "oslo")
+    assert b"cancelled" in thief.run("site", "join", stolen, ok=False).stderr
+    oslo.run("site", "join", ticket)
+    oslo.mqtt("pub", "boiler", "-t", "plant/boiler", "-m", "71")
+    assert at_hub(hub, 1) == ["oslo/plant/boiler 71"]
+
+    hub.run("site", "add", "bergen", "--up", "plant/#", "--out", tmp_path / "bergen.ticket")
+    assert b"is the site 'oslo'" in oslo.run("site", "join", tmp_path / "bergen.ticket", ok=False).stderr
+    assert b"use it at the site" in hub.run("site", "join", ticket, ok=False).stderr
+    for name in ("#", "a/b", "+", "admin"):
+        assert hub.run("site", "add", name, "--up", "a", "--out", tmp_path / "none", ok=False).returncode == 2
+    assert not (tmp_path / "none").exists()
+
+
+def test_a_site_grows_and_its_hub_sees_a_dead_box(hub, oslo):
+    oslo.grow(2)
+    assert len(oslo.json("topic", "describe", "readings")["partitions"][0]["replicas"]) == 3
+    list(oslo.boxes.values())[-1].kill()
+    wait_until(lambda: "node_dead" in (hub.advice("site_problem") or ""), "the alarm")
+    usage = hub.json("site", "describe", "oslo")["usage"]
+    assert (usage["boxes"], usage["living_boxes"]) == (3, 2) and usage["month_bytes"] and usage["disk_free_bytes"]
+
+
+def test_an_idle_round_asks_for_no_cursor_but_notices_a_lost_target(new_node):
+    site, hub = new_node("site").start(), new_node("hub").start()
+    for number in range(40):
+        write(site, f"meter.{number}", [b"71"])
+    create_link(site, "hub", hub, "--push", "meter.*", "--every", "2s", "--keep-alive", "1s")
+
+    def bytes_after_a_round():
+        wait_for_link(site, "hub", lambda link: (link["next_round_in_ms"] or 0) < 500, "a round is due")
+        wait_for_link(site, "hub", lambda link: (link["next_round_in_ms"] or 0) > 800, "the round is over")
+        return site.metric('sedge_link_wire_bytes_total{link="hub"}')
+
+    def round_bytes():
+        before = bytes_after_a_round()
+        return bytes_after_a_round() - before
+
+    wait_until(lambda: 0 < round_bytes() < 8_000, "a round asks for no cursor")
+    Sedge(hub).run("topic", "delete", "meter.7")
+    wait_until(lambda: Sedge(hub).run("consume", "meter.7", "-e", ok=False).stdout == b"71\n", "it is filled again")
