@@ -13,6 +13,9 @@ OTHER_PAGES = ("tutorial.md", "install.md")
 # The blocks that are not typed: the page, a text that only this block has, and the reason.
 NOT_RUN = [
     ("backup.md", "sudo tar", "needs the installed systemd service"),
+    ("databases.md", "follow.sh GROUP", "is a file; scripts/soak fleet runs it"),
+    ("databases.md", "psql", "needs PostgreSQL; scripts/soak fleet runs it"),
+    ("databases.md", "INFLUX_URL", "needs InfluxDB; scripts/soak fleet runs it"),
     ("from-mosquitto.md", "/etc/mosquitto", "needs the files of an installed Mosquitto"),
     ("operations.md", "--new-identity", "needs the installed systemd service"),
     ("operations.md", "force-quorum", "is rejected unless a mesh has lost its majority"),

@@ -16,7 +16,7 @@ MACHINES = {"laptop": 100, "box1": 1, "box2": 2, "box3": 3, "hub": 9}
 USER = {"user": 1000, "variables": {"HOME": "/home/operator1"}}
 BOXES = ("box1", "box2", "box3")
 COMMON = "10.0.0.10"
-ADMIN = "sedge/bin/sedge -n 10.0.0.1,10.0.0.2,10.0.0.3 --mesh-key keys/mesh.key --identity keys/admin.key_secret"
+ADMIN = "sedge/bin/sedge --profile oslo"
 END = "end of the example"
 
 
@@ -71,7 +71,7 @@ def check_power_cut(machines, net):
     """The box with the common address loses power while a device is connected to it."""
     laptop, [name] = machines["laptop"], holders(machines)
     box, place = machines[name], list(MACHINES).index(name)
-    ca = laptop.file("/home/operator1/tls/ca.pem")
+    ca = laptop.file("/home/operator1/oslo/tls/ca.pem")
     with Sensor(COMMON, 8883, ca=ca, login=("boiler", "boiler-password")) as sensor:
         sensor.report(3)
         began = time.monotonic()
@@ -101,9 +101,9 @@ def test_tutorial(machines, net, tarball):
     commands = [command for block in blocks for command in commands_of(block)]
     screens = laptop.sh("cd\n" + f"echo {END}\n".join(commands), **USER).split(END + "\n")
     print(*screens)
-    assert len(promised_lines("".join(blocks))) >= 6
+    assert len(promised_lines("".join(blocks))) >= 7
     for command, screen in zip(commands, screens, strict=True):
         assert keeps_promise(command, screen), command + screen
-    assert "".join(screens).count("159 F") == 1
-    assert "oslo" in screens[commands.index("at_hub site list\n")]
+    assert "oslo" in screens[commands.index("sedge --profile hub site list\n")]
+    wait_until(lambda: len(holders(machines)) == 1, "one box has the common address")
     check_power_cut(machines, net)
