@@ -96,6 +96,10 @@ int apply_definitions(const Context& context, const ApplyArguments& arguments) {
         return report_failure(context, "apply " + arguments.path, status);
     plan_all(plan);
     check_new_ticket(plan);
+    if (plan.mistakes.empty()) {
+        check_hub_partitions(plan);
+        add_doubts(plan);
+    }
     return carry_out(context, plan, arguments.path, arguments.is_check);
 }
 

@@ -28,6 +28,7 @@ struct Plan {
     bool prunes = false, accepts_loss = false;
     std::optional<InvitationFile> ticket{};  // adds the uplink and its rules
     bool resumes_uplink = false;             // if a restore has paused it
+    bool issues_ticket = false;              // only then does a site's key change
 
     std::vector<PlannedChange> changes{};
     std::vector<std::pair<std::uint32_t, std::string>> mistakes{};  // by line; 0: of none
@@ -36,7 +37,8 @@ struct Plan {
 
     // As they will be. The rules are known once plan_rules() has run.
     std::vector<MqttRule> rules{};
-    std::set<std::string> used_topics{};  // by rules, entries and links
+    std::vector<std::string> pushed_up{};  // by the uplink
+    std::set<std::string> used_topics{};   // by rules, entries and links
 
     void refuse(std::uint32_t line, std::string message) { mistakes.emplace_back(line, std::move(message)); }
     // At the line of the setting that the message names, or else at the section's.
@@ -57,6 +59,10 @@ void plan_topic_removals(Plan& plan);
 void plan_all(Plan& plan);
 // Asks the hub whether it admits a ticket that the uplink does not use yet. A hub that is out of reach is a warning.
 void check_new_ticket(Plan& plan);
+// The same for its number of partitions, which a site may not raise.
+void check_hub_partitions(Plan& plan);
+// Requires a plan without mistakes.
+void add_doubts(Plan& plan);
 
 // What `sedge export` prints of each. plan_all() finds no change in it.
 Settings settings_of(const TopicInfo& topic);

@@ -6,6 +6,7 @@
 #include "client/cli/sites/ticket.h"
 #include "schema/support/format.h"
 #include "schema/support/join.h"
+#include "schema/support/quantity.h"
 #include "schema/z85.h"
 
 namespace sedge::cli::definitions {
@@ -39,6 +40,7 @@ void plan_link(Plan& plan, const Section& section, const InvitationFile* ticket)
     if (ticket != nullptr) link->remote_keys = keys_of(*ticket);
     if (ticket == nullptr && is_uplink(definition)) definition.push = topics_to_push(definition, plan.rules);
     if (old != nullptr) definition.paused = definition.paused || old->paused;
+    if (is_uplink(definition)) plan.pushed_up = definition.push;
     plan.used_topics.insert_range(definition.push);
     plan.used_topics.insert(definition.remote.dead_letter);
     for (const std::string& each : definition.pull)
@@ -56,6 +58,15 @@ void plan_link(Plan& plan, const Section& section, const InvitationFile* ticket)
     plan.changes.push_back(
         {old != nullptr ? "change" : "add", "link", section.name, std::move(detail),
          [&admin = plan.mesh.admin, wanted = *link, resumes] { return store_link(admin, wanted, resumes); }});
+}
+
+Admin hub_of(const InvitationFile& ticket) {
+    constexpr std::uint32_t kPatienceMs = 3'000;
+    ConnectOptions connect;
+    connect.nodes = ticket.remotes;
+    connect.keys = keys_of(ticket);
+    connect.connect_timeout_ms = kPatienceMs;
+    return Admin(connect, kPatienceMs);
 }
 
 }  // namespace
@@ -78,16 +89,11 @@ void plan_links(Plan& plan) {
 }
 
 void check_new_ticket(Plan& plan) {
-    constexpr std::uint32_t kPatienceMs = 3'000;
     if (!plan.ticket) return;
     const ClientKeys keys = keys_of(*plan.ticket);
     const LinkDefinition* old = plan.mesh.find_link(std::string(kUplinkName));
     if (old != nullptr && old->public_key == to_z85(keys.public_key) && !plan.resumes_uplink) return;
-    ConnectOptions connect;
-    connect.nodes = plan.ticket->remotes;
-    connect.keys = keys;
-    connect.connect_timeout_ms = kPatienceMs;
-    const Result<HelloResponse> hello = Admin(connect, kPatienceMs).hello();
+    const Result<HelloResponse> hello = hub_of(*plan.ticket).hello();
     if (hello.ok() && hello->mesh_id == plan.mesh.cluster.mesh_id) {
         plan.mistakes.clear();
         plan.refuse(0, "this is the hub that has made the ticket; use it at the site");
@@ -102,6 +108,31 @@ void check_new_ticket(Plan& plan) {
         plan.warnings.push_back("this machine does not reach the hub at " + join(plan.ticket->remotes) +
                                 ", so the ticket is unchecked");
     }
+}
+
+void check_hub_partitions(Plan& plan) {
+    const auto changes_uplink = [](const PlannedChange& each) {
+        return each.kind == "link" && each.name == kUplinkName;
+    };
+    const bool is_new = std::ranges::any_of(plan.changes, changes_uplink);
+    std::uint64_t most = 1;
+    for (const std::string& name : plan.pushed_up) {
+        const TopicInfo* old = plan.mesh.find_topic(name);
+        const std::uint64_t present = old != nullptr ? old->partitions.size() : 1;
+        const auto section = std::ranges::find(plan.wanted.topics, name, &Section::name);
+        const Setting* given =
+            section != plan.wanted.topics.end() ? find_setting(section->settings, "partitions") : nullptr;
+        const std::uint64_t wanted = given != nullptr ? parse_whole_number(given->value()).value_or(1) : present;
+        if (is_new || wanted > present) most = std::max(most, wanted);
+    }
+    if (most == 1) return;
+    const std::string remedy = formatted("`sedge topic alter {} partitions={}` at the hub", kUpTopic, most);
+    const auto at_hub =
+        plan.ticket ? hub_of(*plan.ticket).describe_topic(kUpTopic) : Result<TopicInfo>(mistake("no ticket"));
+    if (!at_hub.ok())
+        plan.warnings.push_back("if the hub has fewer partitions, the link stalls until you run " + remedy);
+    else if (at_hub->partitions.size() < most)
+        plan.refuse(0, "the hub has fewer partitions than a topic that goes up; first run " + remedy);
 }
 
 }  // namespace sedge::cli::definitions

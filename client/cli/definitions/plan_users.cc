@@ -12,6 +12,7 @@
 #include "schema/support/format.h"
 #include "schema/support/join.h"
 #include "schema/support/quantity.h"
+#include "schema/support/text/ascii.h"
 
 namespace sedge::cli::definitions {
 namespace {
@@ -158,6 +159,14 @@ void plan_permissions(Plan& plan, const std::string& name, const std::vector<Per
     }
 }
 
+// An old export must not bring a cancelled ticket back.
+void keep_ticket(Plan& plan, const UserInfo& site, WantedUser& wanted) {
+    if (wanted.public_key.value_or(site.public_key) != site.public_key)
+        plan.warnings.push_back("the site '" + site.name + "' keeps its present ticket; only `site add` changes that");
+    wanted.public_key.reset();
+    wanted.keeps_old = site.has_old_credential;
+}
+
 Status check_user(const Plan& plan, const std::string& name, const WantedUser& wanted, std::set<std::string>& keys) {
     if (name == kEveryUser)
         return wanted.public_key ? mistake("public_key: '*' stands for every user, and has no key") : Status{};
@@ -201,12 +210,17 @@ void plan_users(Plan& plan) {
         if (const Status status = check_user(plan, section.name, wanted, keys); !status.ok())
             plan.refuse(section, status);
         const UserInfo* old = plan.mesh.find_user(section.name);
+        if (old != nullptr && has_ticket(*old) && !plan.issues_ticket) keep_ticket(plan, *old, wanted);
         plan_credentials(plan, section, wanted, old);
         plan_permissions(plan, section.name, old != nullptr ? old->permissions : std::vector<Permission>(),
                          wanted.permissions);
     }
     for (const UserInfo& each : plan.mesh.users) {
-        if (!plan.prunes || std::ranges::contains(sections, each.name, &Section::name) || has_ticket(each)) continue;
+        if (std::ranges::contains(sections, each.name, &Section::name) || has_ticket(each)) continue;
+        if (!plan.prunes && each.has_password && find_setting(plan.wanted.top, "password_file") != nullptr)
+            plan.warnings.push_back("the files lack the user '" + each.name +
+                                    "', who can log in until you add --prune");
+        if (!plan.prunes) continue;
         plan.changes.push_back({"remove", "user", each.name, {}, [&admin = plan.mesh.admin, name = each.name] {
                                     return admin.remove_user(name);
                                 }});

@@ -112,7 +112,7 @@ int site_add(const Context& context, const SiteArguments& arguments) {
     ticket.secret_key = *secret;
     const Result<Definitions> wanted = hub_definitions(mesh, ticket, arguments);
     if (!wanted.ok()) return refuse_usage(wanted.status().message);
-    Plan plan{mesh, *wanted};
+    Plan plan{.mesh = mesh, .wanted = *wanted, .issues_ticket = true};
     definitions::plan_all(plan);
     // The file is durable before the mesh learns of its key, so that no site is left with a key that nobody has.
     NewKeyFiles files(out.has_parent_path() ? out.parent_path() : ".");

@@ -4,7 +4,7 @@ import pytest
 
 from harness import Sedge, wait_until
 from harness.profiles import ProfileSite, write_site_file
-from link_support import create_link, wait_for_link, write
+from link_support import create_link, write
 
 
 @pytest.fixture
@@ -70,6 +70,7 @@ def test_a_new_box_displaces_the_former_one_and_a_ticket_can_be_cancelled(new_no
     stolen.write_bytes(ticket.read_bytes())
     hub.add_site(oslo, "--renew")
     hub.run("site", "forget", "oslo")
+    wait_until(lambda: b"site add oslo --renew" in oslo.run("link", "describe", "hub").stdout, "the advice")
     assert b"cancelled" in thief.run("site", "join", stolen, ok=False).stderr
     oslo.run("site", "join", ticket)
     oslo.mqtt("pub", "boiler", "-t", "plant/boiler", "-m", "71")
@@ -81,6 +82,33 @@ def test_a_new_box_displaces_the_former_one_and_a_ticket_can_be_cancelled(new_no
     for name in ("#", "a/b", "+", "admin"):
         assert hub.run("site", "add", name, "--up", "a", "--out", tmp_path / "none", ok=False).returncode == 2
     assert not (tmp_path / "none").exists()
+
+
+def test_a_file_that_would_harm_the_fleet_is_caught(hub, oslo, tmp_path):
+    (tmp_path / "hub.toml").write_bytes(hub.run("export").stdout)
+    hub.add_site(oslo, "--renew")
+    applied = hub.run("apply", tmp_path / "hub.toml")
+    assert applied.stdout == b"nothing to change\n" and b"keeps its present ticket" in applied.stderr
+
+    file = write_site_file(tmp_path, "partitions = 2")
+    assert b"topic alter sites.up partitions=2" in oslo.run("apply", file, ok=False).stderr
+    hub.run("topic", "alter", "sites.up", "partitions=2")
+    assert oslo.run("apply", file).stderr == b""
+
+    (tmp_path / "passwords").write_text("boiler:boiler\n")
+    file.write_text(file.read_text().replace("sites.down:cmd/{user}", "sites.dwn:cmd/%u"))
+    warnings = oslo.run("apply", file, "--check", ok=False).stderr
+    assert all(each in warnings for each in (b"lack the user 'pump'", b"did you mean 'sites.down'", b"'%u' stands"))
+
+
+def test_the_hub_reports_that_a_swapped_box_had_devices(hub, oslo, tmp_path):
+    oslo.mqtt("sub", "pump", "-c", "-t", "cmd/pump", "-E")
+    wait_until(lambda: (hub.json("site", "describe", "oslo")["usage"] or {}).get("absent_devices"), "the report")
+    [(host, box)] = oslo.boxes.items()
+    box.kill()
+    oslo.new_box(host).wait_ready()
+    oslo.run("apply", tmp_path / "site.toml")
+    wait_until(lambda: "commands that waited" in (hub.advice("site_problem") or ""), "the alarm")
 
 
 def test_a_site_grows_and_its_hub_sees_a_dead_box(hub, oslo):
@@ -98,15 +126,14 @@ def test_an_idle_round_asks_for_no_cursor_but_notices_a_lost_target(new_node):
         write(site, f"meter.{number}", [b"71"])
     create_link(site, "hub", hub, "--push", "meter.*", "--every", "2s", "--keep-alive", "1s")
 
-    def bytes_after_a_round():
-        wait_for_link(site, "hub", lambda link: (link["next_round_in_ms"] or 0) < 500, "a round is due")
-        wait_for_link(site, "hub", lambda link: (link["next_round_in_ms"] or 0) > 800, "the round is over")
-        return site.metric('sedge_link_wire_bytes_total{link="hub"}')
+    def heard_ms():
+        return max((each["last_heard_ms"] for each in Sedge(hub).json("site", "list")["sites"]), default=0)
 
     def round_bytes():
-        before = bytes_after_a_round()
-        return bytes_after_a_round() - before
+        began_ms, before = wait_until(heard_ms, "the site"), site.metric('sedge_link_wire_bytes_total{link="hub"}')
+        wait_until(lambda: heard_ms() > began_ms + 4_000, "two rounds")
+        return (site.metric('sedge_link_wire_bytes_total{link="hub"}') - before) * 2_000 / (heard_ms() - began_ms)
 
-    wait_until(lambda: 0 < round_bytes() < 8_000, "a round asks for no cursor")
+    wait_until(lambda: 0 < round_bytes() < 4_000, "a round asks for no cursor")
     Sedge(hub).run("topic", "delete", "meter.7")
     wait_until(lambda: Sedge(hub).run("consume", "meter.7", "-e", ok=False).stdout == b"71\n", "it is filled again")
