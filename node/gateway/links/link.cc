@@ -13,6 +13,19 @@ std::uint64_t to_wall_ms(std::uint64_t monotonic_ms, std::uint64_t now_ms, std::
     return wall_ms - std::min(wall_ms, now_ms - std::min(now_ms, monotonic_ms));
 }
 
+// The usual advice, to add a user or a permission by hand, would let a site with a ticket reach beyond its name.
+void advise_on_ticket(const LinkDefinition& link, std::optional<LinkStall>& stall) {
+    if (!stall || link.key_prefix.empty() || link.as != "sites.up") return;
+    const std::string renewal = "run there `sedge site add " + link.key_prefix.substr(0, link.key_prefix.size() - 1) +
+                                " --renew` with the site's filters, and join again with the new ticket";
+    if (stall->reason == "unknown_user") stall->message = "the hub does not know the site's ticket; " + renewal;
+    if (stall->reason == "not_authorized")
+        stall->message =
+            "the hub refuses what the link needs. If its topic sites.up has fewer partitions than a topic of the site, "
+            "add them there with `sedge topic alter`. Otherwise " +
+            renewal;
+}
+
 // The line rests for some round trips between two of Kafka's transactions, so each should last longer.
 LinkTuning tuning_for(const LinkDefinition& link, LinkTuning tuning) {
     if (remote_kind_of(link) == RemoteKind::kafka) tuning.queue_ms *= 2;
@@ -266,8 +279,10 @@ LinkStatus Link::status(std::uint64_t now_ms, std::uint64_t wall_ms) const {
         status.gaps = {status.gaps.records + topic.gaps.records, std::max(status.gaps.last_ms, topic.gaps.last_ms)};
         if (definition_.paused) topic.stall.reset();
         if (topic.stall) topic.stall->since_ms = to_wall_ms(topic.stall->since_ms, now_ms, wall_ms);
+        advise_on_ticket(definition_, topic.stall);
         if (!status.stall) status.stall = topic.stall;
     }
+    advise_on_ticket(definition_, status.stall);
     if (definition_.every_ms != 0 && (flows_[0] || flows_[1]) && !definition_.paused && has_finished_round())
         status.next_round_in_ms = rounds_.next_ms() - std::min(rounds_.next_ms(), now_ms);
     status.state = state(status);
