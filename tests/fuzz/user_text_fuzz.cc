@@ -1,8 +1,8 @@
 // Any bytes as text that a user typed: a size, a duration, a topic setting, or a name in a message.
-#include "schema/topics/topic_config.h"
 #include "schema/support/printable.h"
 #include "schema/support/quantity.h"
 #include "schema/support/utf8.h"
+#include "schema/topics/topic_config.h"
 #include "tests/fuzz/fuzz_input.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

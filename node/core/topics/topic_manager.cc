@@ -9,7 +9,6 @@
 #include "node/core/base/mesh_limits.h"
 #include "node/core/log/checkpoint_budget.h"
 #include "node/core/log/topic/placement.h"
-#include "schema/topics/topic_config_names.h"
 #include "node/core/log/topic/topic_defaults.h"
 #include "node/core/planning/eligible_nodes.h"
 #include "node/core/report/health_kinds.h"
@@ -18,6 +17,7 @@
 #include "schema/support/format.h"
 #include "schema/support/to_size.h"
 #include "schema/topics/mqtt_topics.h"
+#include "schema/topics/topic_config_names.h"
 #include "schema/topics/topic_level.h"
 #include "schema/topics/topic_settings.h"
 

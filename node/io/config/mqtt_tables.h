@@ -5,9 +5,9 @@
 #include <string_view>
 #include <vector>
 
-#include "schema/support/text/toml_library.h"
 #include "schema/mqtt/mqtt_rule.h"
 #include "schema/status.h"
+#include "schema/support/text/toml_library.h"
 
 namespace sedge::node {
 

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "node/gateway/plain_sockets/entry.h"
-#include "schema/support/text/toml_library.h"
 #include "schema/status.h"
+#include "schema/support/text/toml_library.h"
 
 namespace sedge::node {
 

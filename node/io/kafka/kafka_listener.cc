@@ -2,11 +2,11 @@
 
 #include <utility>
 
-#include "schema/topics/topic_config.h"
 #include "node/core/report/health_kinds.h"
 #include "node/gateway/kafka/kafka_limits.h"
 #include "node/io/kafka/kafka_connection.h"
 #include "node/io/os/process.h"
+#include "schema/topics/topic_config.h"
 
 namespace sedge::node {
 namespace {
