@@ -23,7 +23,7 @@ SIMULATORS = {
 }
 SOAKS = (
     "killed stopped cut muted restarted upgraded secured refilled grown scaled distant churned compacted semantics "
-    "shipped enrolled"
+    "shipped enrolled fleet"
 ).split()
 SITE_SEEDS = (1, 2, 3)
 FUZZ_SECONDS = 600
