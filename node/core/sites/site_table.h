@@ -21,7 +21,7 @@
 namespace sedge::node {
 
 // A problem that the hub adds to a site's reports until it is forgotten: another mesh has taken the place of one that
-// still had records to send.
+// had devices or unsent records.
 inline constexpr std::string_view kBacklogAbandoned = "backlog_abandoned";
 
 class SiteTable {
