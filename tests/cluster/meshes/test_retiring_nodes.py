@@ -34,7 +34,7 @@ def test_a_node_is_drained_and_filled_again(new_node):
 
     assert sedge.lines("node", "drain", "n3")[-1] == "node n3 is drained"
     assert sedge.lines("cluster", "info")[-1].endswith("drained")
-    sedge.run("topic", "create", "new", "-p", 3)
+    sedge.run("topic", "create", "new", "-p", 3, "-r", 2)  # a fixed number, or it gains copies during the rebalance
     assert holders(sedge, "t") == holders(sedge, "new") == {"n1", "n2"}
 
     sedge.run("node", "drain", "n3", "--undo")
