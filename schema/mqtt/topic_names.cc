@@ -71,6 +71,26 @@ bool matches(std::string_view filter, std::string_view name) {
     return given.is_done();
 }
 
+std::optional<std::string> next_possible_match(std::string_view filter, std::string_view name) {
+    std::string_view matched;  // the start of `name` that fits the levels taken from `filter`, with its last slash
+    while (true) {
+        const std::size_t wildcard = filter.find_first_of("+#");
+        const std::string_view literal = filter.substr(0, wildcard), rest = name.substr(matched.size());
+        const bool ends_in_hash = filter.substr(literal.size()) == "#";
+        // "a/#" also matches "a".
+        const std::string_view parent = literal.substr(0, literal.size() - (ends_in_hash && !literal.empty() ? 1 : 0));
+        if (rest < literal) return std::string(matched).append(rest < parent ? parent : literal);
+        if (!rest.starts_with(literal) || wildcard == std::string_view::npos) break;
+        const std::size_t slash = name.find('/', matched.size() + literal.size());
+        if (ends_in_hash || slash == std::string_view::npos) return std::string(name) + '\0';
+        matched = name.substr(0, slash + 1);
+        if (wildcard + 1 == filter.size()) break;
+        filter.remove_prefix(wildcard + 2);
+    }
+    if (matched.empty()) return std::nullopt;
+    return std::string(matched.substr(0, matched.size() - 1)) + static_cast<char>('/' + 1);
+}
+
 bool overlaps(std::string_view filter, std::string_view other) {
     if (is_hidden_from(filter, other) || is_hidden_from(other, filter)) return false;
     // These two share only the empty name, which is invalid.

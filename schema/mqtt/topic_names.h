@@ -2,6 +2,7 @@
 #pragma once
 
 #include <optional>
+#include <string>
 #include <string_view>
 
 namespace sedge::mqtt {
@@ -33,6 +34,9 @@ std::optional<SubscriptionFilter> parse_subscription(std::string_view text);
 
 // A wildcard in the first level does not match a name that starts with '$'.
 bool matches(std::string_view filter, std::string_view name);
+// For a search through sorted names, of which `name` does not match: no name between it and the result does. Nothing
+// if no later name can match. The search thus visits only the values of each '+', and not all that lies below them.
+std::optional<std::string> next_possible_match(std::string_view filter, std::string_view name);
 // Whether some name matches both.
 bool overlaps(std::string_view filter, std::string_view other);
 // Whether every name that `narrow` matches is matched by `wide`.

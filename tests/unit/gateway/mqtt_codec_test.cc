@@ -225,6 +225,34 @@ std::vector<std::string> filters_of(const std::vector<std::string>& levels, int 
     return all;
 }
 
+TEST_CASE("a search of sorted names skips no match, and visits only the values of a '+'", "[mqtt_codec]") {
+    const auto search = [](const std::string& filter, const std::vector<std::string>& names, std::size_t& steps) {
+        std::vector<std::string> found;
+        for (auto each = names.begin(); each != names.end(); ++steps) {
+            if (matches(filter, *each)) {
+                found.push_back(*each++);
+                continue;
+            }
+            const auto next = next_possible_match(filter, *each);
+            if (next && *next <= *each) FAIL(filter << " makes no progress at " << *each);
+            each = next ? std::ranges::lower_bound(names, *next) : names.end();
+        }
+        return found;
+    };
+    auto names = filters_of({"a", "a-", "a0", "$", ""}, 4);  // '-' and '0' lie on either side of '/'
+    std::ranges::sort(names);
+    std::size_t steps = 0;
+    for (const std::string& filter : filters_of({"a", "a-", "$", "", "+", "#"}, 3)) {
+        std::vector<std::string> expected;
+        std::ranges::copy_if(names, std::back_inserter(expected), [&](auto& name) { return matches(filter, name); });
+        if (search(filter, names, steps) != expected) FAIL(filter);
+    }
+    names.clear();
+    for (int device = 1'000; device < 2'000; ++device) names.push_back("site/hall/" + std::to_string(device) + "/set");
+    CHECK(search("site/+/1500/#", names, steps = 0).size() == 1);
+    CHECK(steps < 5);
+}
+
 TEST_CASE("overlaps() and covers() agree with matches() on every small name", "[mqtt_codec]") {
     const auto filters = filters_of({"a", "$", "", "+", "#"}, 3), names = filters_of({"a", "b", "$", ""}, 4);
     std::vector<std::string> matched;  // for each filter, a '1' for each name that it matches

@@ -7,6 +7,7 @@
 
 #include "node/gateway/session/read/fetching.h"
 #include "schema/batch/batch_assembly.h"
+#include "schema/mqtt/topic_names.h"
 #include "schema/support/owner_hash.h"
 #include "schema/topics/shipped_source.h"
 
@@ -16,6 +17,7 @@ namespace {
 constexpr std::uint32_t kChunkFetchBytes = 256U << 10;
 constexpr std::size_t kMaxChunkRecords = 16'384;
 constexpr std::size_t kMaxChunkBytes = 2U << 20;
+constexpr std::size_t kRecordsPerSearchStep = 8;
 
 std::uint64_t hash_of_partition(RecordOrigin origin) {
     origin.offset = {};
@@ -85,17 +87,22 @@ std::span<const ChunkRecord> RecordChunk::records_from(Offset offset) const {
 }
 
 bool RecordChunk::may_match(std::string_view filter) const {
-    const std::size_t wildcard = filter.find_first_of("+#");
-    if (wildcard == 0) return true;
+    if (filter == "#") return true;
     if (sorted_topics_.size() != records_.size()) {
         sorted_topics_.reserve(records_.size());
         for (const ChunkRecord& each : records_) sorted_topics_.push_back(each.message.topic);
         std::ranges::sort(sorted_topics_);
     }
-    if (wildcard == std::string_view::npos) return std::ranges::binary_search(sorted_topics_, filter);
-    const std::string_view prefix = filter.substr(0, wildcard - 1);  // "a/#" also matches "a"
-    const auto first = std::ranges::lower_bound(sorted_topics_, prefix);
-    return first != sorted_topics_.end() && first->starts_with(prefix);
+    if (!has_wildcard(filter)) return std::ranges::binary_search(sorted_topics_, filter);
+    auto each = sorted_topics_.begin();
+    // A search that has to try so many names saves nothing.
+    for (std::size_t steps = records_.size() / kRecordsPerSearchStep + 2; each != sorted_topics_.end(); --steps) {
+        if (steps == 0 || matches(filter, *each)) return true;
+        const std::optional<std::string> name = next_possible_match(filter, *each);
+        if (!name) break;
+        each = std::lower_bound(each, sorted_topics_.end(), *name);
+    }
+    return false;
 }
 
 }  // namespace sedge::gateway::mqtt

@@ -388,16 +388,22 @@ const MappedTopic* RetainedStore::holder_of(std::string_view name) const {
 
 std::optional<RetainedStore::Found> RetainedStore::next(std::string_view filter, std::string& from, std::size_t& steps,
                                                         const Horizon& horizon) const {
-    const std::size_t wildcard = filter.find_first_of("+#");
-    if (wildcard == std::string_view::npos) return from <= filter ? find(filter, horizon) : std::nullopt;
-    const std::string_view prefix = filter.substr(0, wildcard == 0 ? 0 : wildcard - 1);  // "a/#" also matches "a"
-    auto each = slots_.lower_bound(std::max<std::string_view>(prefix, from));
-    for (; each != slots_.end() && each->first.starts_with(prefix); ++each, --steps) {
-        auto message = steps > 0 && matches(filter, each->first) ? message_within(each->second, horizon) : std::nullopt;
-        if (!message && steps > 0) continue;
-        from = each->first;
-        if (message) --steps;
-        return message;
+    if (!has_wildcard(filter)) return from <= filter ? find(filter, horizon) : std::nullopt;
+    for (auto each = slots_.lower_bound(from); each != slots_.end(); --steps) {
+        const bool is_match = matches(filter, each->first);
+        auto message = steps > 0 && is_match ? message_within(each->second, horizon) : std::nullopt;
+        if (message || steps == 0) {
+            from = each->first;
+            if (message) --steps;
+            return message;
+        }
+        if (is_match) {
+            ++each;
+        } else if (const std::optional<std::string> name = next_possible_match(filter, each->first)) {
+            each = slots_.lower_bound(*name);
+        } else {
+            break;
+        }
     }
     steps = std::max<std::size_t>(steps, 1);  // the search is over
     return std::nullopt;
