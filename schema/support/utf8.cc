@@ -3,12 +3,21 @@
 #include <utf8cpp/utf8/core.h>
 
 #include <algorithm>
+#include <cstdint>
+#include <cstring>
 
 #include "schema/support/format.h"
 
 namespace sedge {
 
-bool is_utf8(ByteView bytes) { return utf8::is_valid(as_text(bytes).begin(), as_text(bytes).end()); }
+bool is_utf8(ByteView bytes) {
+    std::uint64_t word = 0;
+    for (; bytes.size() >= sizeof word; bytes = bytes.subspan(sizeof word)) {
+        std::memcpy(&word, bytes.data(), sizeof word);
+        if ((word & 0x8080'8080'8080'8080) != 0) break;  // not ASCII
+    }
+    return utf8::is_valid(as_text(bytes).begin(), as_text(bytes).end());
+}
 
 std::string not_utf8(bool is_utf16) {
     return is_utf16 ? "is not UTF-8; convert the text with `iconv -f UTF-16 -t UTF-8`"

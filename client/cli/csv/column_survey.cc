@@ -3,32 +3,39 @@
 #include <algorithm>
 #include <array>
 
+#include "client/cli/csv/cell_scanner.h"
 #include "schema/support/text/ascii.h"
 
 namespace sedge::cli::csv {
 namespace {
 
 constexpr auto kYearFirst = static_cast<std::size_t>(DateOrder::ymd);
+constexpr std::size_t kShortestDateDigits = 6;
 
 }  // namespace
 
 void ColumnSurvey::add(std::uint64_t line, std::string_view cell) {
     ++cells_;
     has_leading_zeros_ = has_leading_zeros_ || has_leading_zero(cell);
+    const std::size_t first_digits = CellScanner(cell).digits().size();
+    has_long_digits_ = has_long_digits_ || first_digits >= kShortestDateDigits;
     if (json_boolean(cell)) ++booleans_;
+    if (half_day_of(cell)) ++half_days_;
     const bool is_number = add_number(line, cell);
     if (marks_missing_value(cell))
         ++missing_;
     else
         codes_.add(line, cell, is_number);
-    if (!is_number && iso_clock_of(cell)) ++clocks_;
+    if (!is_number && first_digits != 0 && iso_clock_of(cell)) ++clocks_;
     if (is_number && iso_day_of_digits(cell)) add_day(cell);
     if (!is_number) keep_first(first_no_number_, line, cell);
     if (is_number || !add_date(line, cell)) keep_first(first_no_date_, line, cell);
 }
 
 bool ColumnSurvey::add_number(std::uint64_t line, std::string_view cell) {
-    const auto with_point = json_number(cell, DecimalMark::point), with_comma = json_number(cell, DecimalMark::comma);
+    const auto with_point = json_number(cell, DecimalMark::point);
+    const bool has_mark = cell.contains('.') || cell.contains(',');
+    const auto with_comma = has_mark ? json_number(cell, DecimalMark::comma) : with_point;
     if (!with_point && !with_comma) return false;
     ++numbers_;
     marks_.point = marks_.point || !with_comma;
@@ -38,8 +45,11 @@ bool ColumnSurvey::add_number(std::uint64_t line, std::string_view cell) {
 }
 
 bool ColumnSurvey::add_date(std::uint64_t line, std::string_view cell) {
-    const std::array times{iso_time_of(cell, DateOrder::dmy), iso_time_of(cell, DateOrder::mdy),
-                           iso_time_of(cell, DateOrder::ymd)};
+    const std::optional<IsoTime> first = iso_time_of(cell, DateOrder::dmy);
+    const auto is_separator = [](char each) { return each == '.' || each == '/' || each == '-'; };
+    const bool order_matters = CellScanner(cell).digits().size() != 4 && std::ranges::count_if(cell, is_separator) >= 2;
+    const auto in = [&](DateOrder order) { return order_matters ? iso_time_of(cell, order) : first; };
+    const std::array times{first, in(DateOrder::mdy), in(DateOrder::ymd)};
     const auto& [day_first, month_first, year_first] = times;
     if (!day_first && !month_first && !year_first) return false;
     ++dates_;
@@ -111,7 +121,8 @@ bool marks_missing_value(std::string_view cell) {
                                                       "\\n", "err", "error", "-",   "--",   "---",  "?"};
     const bool is_spreadsheet_error =
         cell.starts_with('#') && (cell.ends_with('!') || cell.ends_with('?') || cell == "#N/A");
-    return is_spreadsheet_error || (cell.size() <= 5 && std::ranges::count(kWords, lower_case(cell)) != 0);
+    const bool may_be_word = cell.size() <= 5 && CellScanner(cell).digits().empty();
+    return is_spreadsheet_error || (may_be_word && std::ranges::count(kWords, lower_case(cell)) != 0);
 }
 
 std::optional<std::string> json_boolean(std::string_view cell) {

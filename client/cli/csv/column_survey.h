@@ -40,6 +40,11 @@ class ColumnSurvey {
     // Two rows in sequence have the same date.
     bool repeats_days() const { return repeats_days_; }
 
+    // More than half of the cells are AM or PM.
+    bool has_half_days() const { return 2 * half_days_ > cells_; }
+    // Some cell begins with the digits of a date without separators.
+    bool has_long_digits() const { return has_long_digits_; }
+
     SeenMarks marks() const { return marks_; }
     // The first number that the decimal mark changes, such as 1,234.
     const std::optional<Witness>& doubtful_number() const { return doubtful_number_; }
@@ -60,11 +65,11 @@ class ColumnSurvey {
     std::uint64_t numbers_ = 0;
     std::uint64_t dates_ = 0;
     std::uint64_t booleans_ = 0;
-    std::uint64_t clocks_ = 0;
+    std::uint64_t clocks_ = 0, half_days_ = 0;
     std::uint64_t days_ = 0;
     std::string last_day_;
     bool repeats_days_ = false;
-    bool has_moments_ = false;
+    bool has_moments_ = false, has_long_digits_ = false;
     bool has_leading_zeros_ = false;
     CodeSurvey codes_;
     SeenMarks marks_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "client/cli/csv/cell_scanner.h"
 #include "client/cli/csv/csv_rows.h"
 #include "client/cli/csv/spelled_number.h"
 #include "schema/support/quantity.h"
@@ -19,7 +20,7 @@ bool could_be_formula(std::string_view text) {
     constexpr std::array<std::string_view, 8> kSigns{"=", "+", "-", "@", "\uff1d", "\uff0b", "\uff0d", "\uff20"};
     const std::string_view bare = without_spaces(text);
     if (text.starts_with('\t') || text.starts_with('\r')) return true;
-    return std::ranges::any_of(kSigns, [&](auto sign) { return bare.starts_with(sign); }) &&
+    return std::ranges::any_of(kSigns, [&](auto sign) { return CellScanner(bare).take(sign); }) &&
            !json_number(bare, DecimalMark::point);
 }
 
@@ -44,7 +45,8 @@ void append_node(const JsonNode& node, std::string& out) {
 const JsonNode* find_field(const JsonNode& node, std::string_view path) {
     for (std::size_t i = 0; i < node.children.size(); ++i) {
         const JsonNode& child = node.children[i];
-        const std::string name = node.kind == JsonNode::Kind::array ? std::to_string(i) : child.name;
+        const std::string place = node.kind == JsonNode::Kind::array ? std::to_string(i) : std::string();
+        const std::string_view name = place.empty() ? child.name : place;
         if (path == name) return &child;
         if (!path.starts_with(name) || path[name.size()] != '.') continue;
         if (const JsonNode* found = find_field(child, path.substr(name.size() + 1))) return found;
@@ -56,10 +58,15 @@ const JsonNode* find_field(const JsonNode& node, std::string_view path) {
 
 void append_cell(std::string_view text, std::string& out) {
     const bool is_guarded = could_be_formula(text);
-    const bool is_quoted = text.find_first_of(",;\"\t\r\n") != std::string_view::npos || text != without_spaces(text);
+    const auto needs_quotes = [](char each) {
+        return each == ',' || each == ';' || each == '"' || each == '\t' || each == '\r' || each == '\n';
+    };
+    const bool is_quoted = std::ranges::any_of(text, needs_quotes) || text != without_spaces(text);
     if (is_quoted) out += '"';
     if (is_guarded) out += '\'';
-    for (const char each : text) out.append(each == '"' ? 2 : 1, each);
+    for (std::size_t quote = 0; (quote = text.find('"')) != std::string_view::npos; text.remove_prefix(quote + 1))
+        out.append(text.substr(0, quote + 1)).append(1, '"');
+    out += text;
     if (is_quoted) out += '"';
 }
 

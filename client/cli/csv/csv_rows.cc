@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "client/cli/csv/cell_scanner.h"
 #include "schema/support/format.h"
 #include "schema/support/printable.h"
 #include "schema/support/text/ascii.h"
@@ -42,7 +43,8 @@ Status RowReader::read_cell(std::string& cell) {
     const std::array<char, 3> stops{separator_, '\r', '\n'};
     skip_spaces();
     if (!rest_.starts_with('"')) {
-        const std::string_view text = rest_.substr(0, rest_.find_first_of({stops.data(), stops.size()}));
+        const std::string_view text = CellScanner(rest_).take_while(
+            [&stops](char each) { return each != stops[0] && each != stops[1] && each != stops[2]; });
         rest_.remove_prefix(text.size());
         cell = without_spaces(text);
         return {};
@@ -93,6 +95,8 @@ void RowReader::skip_line() {
 
 std::string_view without_spaces(std::string_view cell) {
     constexpr std::string_view kNoBreakSpace = "\u00a0";
+    const auto is_visible_ascii = [](char each) { return each > ' ' && each <= '~'; };
+    if (cell.empty() || (is_visible_ascii(cell.front()) && is_visible_ascii(cell.back()))) return cell;
     for (cell = trimmed(cell); cell.starts_with(kNoBreakSpace);) cell = trimmed(cell.substr(kNoBreakSpace.size()));
     while (cell.ends_with(kNoBreakSpace)) cell = trimmed(cell.substr(0, cell.size() - kNoBreakSpace.size()));
     return cell;

@@ -14,7 +14,7 @@
 namespace sedge::cli::csv {
 namespace {
 
-constexpr std::size_t kMostListedColumns = 20;
+constexpr std::size_t kMostListedColumns = 20, kUsualMemberBytes = 40;
 
 Status in_column(const std::string& name, Status failure) {
     failure.message = "column " + quoted_cell(name) + ", " + failure.message;
@@ -138,6 +138,7 @@ Result<bool> Table::next_row(RowReader& reader, Row& row) const {
                                                 skip_advice(row.line)));
         }
         row.cells.resize(header_.cells.size());
+        if (!std::ranges::contains(header_.cells, row.cells.front())) return true;
         if (row.cells == header_.cells) continue;
         if (!std::ranges::is_permutation(row.cells, header_.cells)) return true;
         return error_at(row.line, formatted("the header is repeated in another order; send the part above it with "
@@ -341,15 +342,10 @@ bool Table::has_twelve_hours(RowClock clock) const {
     return true;
 }
 
-void Table::find_half_day_column(const RowClock& clock, Notes& notes) {
-    std::vector<std::int64_t> votes(columns_.size());
-    RowReader reader = reader_;
-    for (Row row; *next_row(reader, row);)
-        for (std::size_t i = 0; i < votes.size(); ++i)
-            if (const auto cell = without_spaces(row.cells[i]); !cell.empty()) votes[i] += half_day_of(cell) ? 1 : -1;
+void Table::find_half_day_column(const std::vector<ColumnSurvey>& surveys, const RowClock& clock, Notes& notes) {
     std::optional<std::size_t> doubtful;
-    for (std::size_t i = 0; i < votes.size(); ++i) {
-        if (votes[i] <= 0 || columns_[i].is_kept_as_text) continue;
+    for (std::size_t i = 0; i < columns_.size(); ++i) {
+        if (!surveys[i].has_half_days() || columns_[i].is_kept_as_text) continue;
         if (!doubtful && !has_twelve_hours(clock)) return;
         const std::string& name = columns_[i].name;
         if (i == clock_column_.value_or(*time_column_) + 1 ||
@@ -369,9 +365,10 @@ void Table::find_half_day_column(const RowClock& clock, Notes& notes) {
 void Table::set_up_clock(const std::vector<ColumnSurvey>& surveys, const TableOptions& options, Notes& notes) {
     if (!time_column_) return;
     const ColumnReading& reading = columns_[*time_column_].reading;
-    const TimeSpelling spelling{reading.order, reading.mark, clock_column_ ? surveys[*clock_column_].widest_bytes() : 0,
-                                choose_digit_layout(options.date_order)};
-    find_half_day_column(RowClock({}, spelling), notes);
+    const TimeSpelling spelling{
+        reading.order, reading.mark, clock_column_ ? surveys[*clock_column_].widest_bytes() : 0,
+        surveys[*time_column_].has_long_digits() ? choose_digit_layout(options.date_order) : std::nullopt};
+    find_half_day_column(surveys, RowClock({}, spelling), notes);
     clock_.emplace(options.zone, spelling);
 }
 
@@ -431,27 +428,28 @@ Status Table::missing_zone() const {
 JsonRecord Table::record_of(const Row& row, const RowTime& time) const {
     JsonRecord record;
     if (time_column_) record.timestamp_ms = time.unix_ms;
-    JsonNode object{JsonNode::Kind::object, {}, {}, {}};
-    object.children.reserve(columns_.size());
+    std::string& value = record.value.emplace();
+    value.reserve(kUsualMemberBytes * columns_.size());
+    value += '{';
     for (std::size_t i = 0; i < columns_.size(); ++i) {
         const Column& column = columns_[i];
         if (column.name.empty()) continue;
-        const bool is_whole_time = i == time_column_ && !clock_column_ && !time.iso_text.empty();
-        JsonNode node = is_whole_time ? JsonNode{JsonNode::Kind::string, {}, time.iso_text, {}}
-                                      : column.reading.node_of(row.cells[i]);
-        const std::string_view cell = without_spaces(row.cells[i]);
-        if (i == key_column_ && !cell.empty()) record.key = cell;
-        node.name = column.name;
-        object.children.push_back(std::move(node));
+        if (value.size() > 1) value += ',';
+        append_json_string(column.name, value);
+        if (i == time_column_ && !clock_column_ && !time.iso_text.empty()) {
+            append_json_string(time.iso_text, value += ':');
+        } else {
+            append_compact_json(column.reading.node_of(row.cells[i]), value += ':');
+        }
+        if (i == key_column_ && !without_spaces(row.cells[i]).empty()) record.key = without_spaces(row.cells[i]);
     }
-    record.value = compact_json(object);
+    value += '}';
     return record;
 }
 
 std::optional<Table::Entry> Table::next() {
-    Row row;
-    if (!*next_row(reader_, row)) return std::nullopt;
-    return Entry{row.line, record_of(row, clock_ ? *time_of(row, *clock_) : RowTime{})};
+    if (!*next_row(reader_, row_)) return std::nullopt;
+    return Entry{row_.line, record_of(row_, clock_ ? *time_of(row_, *clock_) : RowTime{})};
 }
 
 }  // namespace sedge::cli::csv

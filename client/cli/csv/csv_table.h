@@ -71,7 +71,7 @@ class Table {
     Status choose_readings(const std::vector<ColumnSurvey>& surveys, const TableOptions& options, Notes& notes);
     std::optional<DigitLayout> choose_digit_layout(std::optional<DateOrder> given) const;
     bool has_twelve_hours(RowClock clock) const;
-    void find_half_day_column(const RowClock& clock, Notes& notes);
+    void find_half_day_column(const std::vector<ColumnSurvey>& surveys, const RowClock& clock, Notes& notes);
     void set_up_clock(const std::vector<ColumnSurvey>& surveys, const TableOptions& options, Notes& notes);
     Status check_records(const RecordCheck& check, Notes& notes) const;
     Result<RowTime> time_of(const Row& row, RowClock& clock) const;
@@ -84,7 +84,7 @@ class Table {
     Layout layout_;
     std::uint64_t footer_lines_;  // that are no longer in the text
     RowReader reader_;
-    Row header_;
+    Row header_, row_;
     std::vector<Column> columns_;
     std::optional<std::size_t> key_column_;
     std::optional<std::size_t> time_column_;

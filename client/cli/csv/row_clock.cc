@@ -19,8 +19,9 @@ Status wrong_time(std::string_view cell, const std::string& why) {
 
 std::string zone_text(int minutes) {
     if (minutes == 0) return "Z";
-    const auto digits = [](int number) { return std::to_string(100 + number).substr(1); };
-    return (minutes < 0 ? "-" : "+") + digits(std::abs(minutes) / 60) + ":" + digits(std::abs(minutes) % 60);
+    const auto digit = [](int number) { return static_cast<char>('0' + number % 10); };
+    const int hours = std::abs(minutes) / 60, rest = std::abs(minutes) % 60;
+    return {minutes < 0 ? '-' : '+', digit(hours / 10), digit(hours), ':', digit(rest / 10), digit(rest)};
 }
 
 Result<RowTime> read_unix_time(std::string_view cell, const std::string& number) {

@@ -15,7 +15,7 @@ constexpr std::size_t kShortestPhoneNumber = 7;
 std::optional<std::string> take_whole_part(CellScanner& scanner, DecimalMark mark) {
     std::string digits(scanner.digits());
     if (digits.starts_with('0')) return digits.substr(std::min(digits.find_first_not_of('0'), digits.size() - 1));
-    if (digits.empty() || digits.size() > kGroupDigits) return digits;
+    if (digits.empty() || digits.size() > kGroupDigits || scanner.rest().size() <= kGroupDigits) return digits;
     const std::array<std::string_view, 6> separators{
         mark == DecimalMark::point ? "," : ".", " ", "\u00a0", "\u202f", "'", "\u2019"};
     const auto separator =

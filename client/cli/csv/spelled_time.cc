@@ -1,12 +1,11 @@
 #include "client/cli/csv/spelled_time.h"
 
 #include <algorithm>
+#include <charconv>
 #include <chrono>
 #include <utility>
 
 #include "client/cli/csv/cell_scanner.h"
-#include "schema/support/format.h"
-#include "schema/support/quantity.h"
 #include "schema/support/text/ascii.h"
 #include "schema/support/text/iso_time.h"
 
@@ -28,20 +27,27 @@ struct DateDigits {
 };
 
 unsigned value_of_digits(std::string_view digits) {
-    return static_cast<unsigned>(parse_whole_number(digits).value_or(0));
+    unsigned value = 0;
+    std::from_chars(digits.data(), digits.data() + digits.size(), value);
+    return value;
 }
 
 bool is_one_or_two(std::string_view digits) { return digits.size() == 1 || digits.size() == 2; }
 
 std::string padded_to_two(std::string_view digits) { return (digits.size() == 1 ? "0" : "") + std::string(digits); }
 
+// Writes the number into a pattern of zeros, so that it ends before `end`.
+void put_number(std::string& pattern, std::size_t end, unsigned number) {
+    for (; number != 0; number /= 10) pattern[--end] = static_cast<char>('0' + number % 10);
+}
+
 // The place from 1 of the name that the next word spells or abbreviates. 0, and nothing is taken, if there is none.
 template <std::size_t Count>
 std::size_t take_name(CellScanner& scanner, const std::array<std::string_view, Count>& names) {
     CellScanner after = scanner;
     const std::string_view word = after.lower_case_letters();
-    const auto found =
-        std::ranges::find_if(names, [&](auto name) { return word.size() >= 3 && name.starts_with(word); });
+    if (word.size() < 3) return 0;
+    const auto found = std::ranges::find_if(names, [&](auto name) { return name.starts_with(word); });
     if (found == names.end()) return 0;
     after.any_of(" ,.-/");
     scanner = after;
@@ -100,7 +106,11 @@ std::optional<std::string> take_iso_date(CellScanner& scanner, DateOrder order) 
                                            std::chrono::month(value_of_digits(digits->month)),
                                            std::chrono::day(value_of_digits(digits->day))};
     if (!date.ok() || year < kFirstYear || year > kLastYear) return std::nullopt;
-    return formatted("{}-{}-{}", year, padded_to_two(digits->month), padded_to_two(digits->day));
+    std::string text = "0000-00-00";
+    put_number(text, 4, year);
+    put_number(text, 7, static_cast<unsigned>(date.month()));
+    put_number(text, 10, static_cast<unsigned>(date.day()));
+    return text;
 }
 
 // "9:05", "09:05:30,25", "9:05 pm", "09.05.30", "9h05", "09:05:30:250", "24:00".
@@ -128,8 +138,12 @@ std::optional<std::string> take_iso_clock(CellScanner& scanner) {
     }
     if (hour == 24 && minute == "00" && second == "00" && fraction.empty()) return std::string(kEndOfDay);
     if (hour > 23 || minute > "59" || second > "60") return std::nullopt;
-    return "T" + padded_to_two(std::to_string(hour)) + ":" + std::string(minute) + ":" + std::string(second) +
-           (fraction.empty() ? "" : ".") + std::string(fraction);
+    std::string text = "T00:00:00";
+    put_number(text, 3, hour);
+    put_number(text, 6, value_of_digits(minute));
+    put_number(text, 9, value_of_digits(second));
+    if (!fraction.empty()) text.append(".").append(fraction);
+    return text;
 }
 
 // "z", "utc", "+01:00", "gmt+1", "-0530", or nothing.
@@ -194,6 +208,7 @@ std::optional<IsoTime> iso_time_of_digits(std::string_view cell, DigitLayout lay
 }
 
 std::optional<HalfDay> half_day_of(std::string_view cell) {
+    if (cell.size() != 2 && cell.size() != 4) return std::nullopt;
     const std::string word = lower_case(cell);
     if (word == "am" || word == "a.m.") return HalfDay::am;
     return word == "pm" || word == "p.m." ? std::optional(HalfDay::pm) : std::nullopt;

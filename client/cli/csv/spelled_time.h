@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 namespace sedge::cli::csv {
 
@@ -17,7 +18,11 @@ struct IsoTime {
     std::string time;  // T12:00:00.5, or empty
     std::string zone;  // Z, +01:00, or empty
 
-    std::string text() const { return date + time + zone; }
+    std::string text() const {
+        std::string all;
+        all.reserve(date.size() + time.size() + zone.size());
+        return std::move(all.append(date).append(time).append(zone));
+    }
     // Databases export a date with the time 00:00:00.
     bool is_whole_day() const { return zone.empty() && (time.empty() || time == "T00:00:00"); }
     bool operator==(const IsoTime&) const = default;

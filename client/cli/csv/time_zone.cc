@@ -35,10 +35,12 @@ Result<ZoneRule> zone_called(const std::string& name) {
     // std::chrono::current_zone() ignores the variable TZ.
     if (lower_case(name) == "local") return ZoneRule(local_offset_minutes);
     try {
-        return ZoneRule([zone = std::chrono::locate_zone(name)](std::int64_t unix_ms) {
-            const std::chrono::sys_seconds time{std::chrono::seconds(unix_ms / 1'000)};
-            return static_cast<int>(zone->get_info(time).offset / std::chrono::minutes(1));
-        });
+        return ZoneRule(
+            [zone = std::chrono::locate_zone(name), last = std::chrono::sys_info()](std::int64_t unix_ms) mutable {
+                const std::chrono::sys_seconds time{std::chrono::seconds(unix_ms / 1'000)};
+                if (time < last.begin || time >= last.end) last = zone->get_info(time);
+                return static_cast<int>(last.offset / std::chrono::minutes(1));
+            });
     } catch (const std::runtime_error&) {
         return Status{ErrorCode::bad_request,
                       "this machine knows no zone " + quoted_cell(name) +

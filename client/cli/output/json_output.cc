@@ -1,6 +1,7 @@
 #include "client/cli/output/json_output.h"
 
 #include "schema/support/text/json_views.h"
+#include "schema/support/text/record_json.h"
 
 namespace sedge::cli {
 
@@ -33,7 +34,8 @@ std::string json_of(const ForceQuorumResponse& forced, const std::vector<HealthP
 
 void append_json(const ConsumerRecord& record, std::string& out) {
     const RecordView view{record.timestamp_ms, record.key, record.value, record.headers};
-    out.append(record_json(record.topic, record.partition, record.offset, view, record.origin())).append("\n");
+    append_record_json(record.topic, record.partition, record.offset, view, record.origin(), out);
+    out += '\n';
 }
 
 void append_json(const Delivery& delivery, std::string& out) {

@@ -3,11 +3,12 @@
 #include <algorithm>
 #include <chrono>
 
-#include "schema/support/format.h"
 #include "schema/support/text/ascii.h"
 
 namespace sedge {
 namespace {
+
+constexpr std::size_t kSecondsEnd = 19;  // in a formatted time
 
 // Takes a number of exactly `digits` digits from the front.
 bool take_digits(std::string_view& text, std::size_t digits, int& value) {
@@ -40,7 +41,8 @@ bool take_fraction(std::string_view& text, int& milliseconds) {
 }
 
 std::size_t leading_digits(std::string_view text) {
-    return std::min(text.find_first_not_of("0123456789"), text.size());
+    const auto is_digit = [](char each) { return each >= '0' && each <= '9'; };
+    return static_cast<std::size_t>(std::ranges::find_if_not(text, is_digit) - text.begin());
 }
 
 // "z", "utc", "+01:00", "-0530", or nothing. Go prints the zone's name after the offset, Java in brackets.
@@ -128,15 +130,26 @@ std::optional<std::uint64_t> parse_iso_time(std::string_view text) {
     return static_cast<std::uint64_t>(unix_ms);
 }
 
-std::string format_iso_time(std::uint64_t unix_ms) {
-    constexpr std::uint64_t kLastSecond = 253'402'300'799;  // of the year 9999
-    return formatted("{:%FT%TZ}",
-                     std::chrono::sys_seconds(std::chrono::seconds(std::min(unix_ms / 1000, kLastSecond))));
-}
+std::string format_iso_time(std::uint64_t unix_ms) { return format_iso_time_ms(unix_ms).erase(kSecondsEnd, 4); }
 
+// std::format takes ten times as long, and a table has a time in each row.
 std::string format_iso_time_ms(std::uint64_t unix_ms) {
-    std::string text = format_iso_time(unix_ms);
-    return text.insert(text.size() - 1, formatted(".{:03}", unix_ms % 1000));
+    using namespace std::chrono;
+    constexpr std::uint64_t kLastSecond = 253'402'300'799, kDaySeconds = 86'400;  // of the year 9999
+    const std::uint64_t second = std::min(unix_ms / 1000, kLastSecond);
+    const year_month_day date{sys_days(days(second / kDaySeconds))};
+    std::string text = "0000-00-00T00:00:00.000Z";
+    const auto put = [&text](std::size_t end, std::uint64_t number) {
+        for (; number != 0; number /= 10) text[--end] = static_cast<char>('0' + number % 10);
+    };
+    put(4, static_cast<std::uint64_t>(static_cast<int>(date.year())));
+    put(7, static_cast<unsigned>(date.month()));
+    put(10, static_cast<unsigned>(date.day()));
+    put(13, second % kDaySeconds / 3'600);
+    put(16, second % 3'600 / 60);
+    put(kSecondsEnd, second % 60);
+    put(kSecondsEnd + 4, unix_ms % 1000);
+    return text;
 }
 
 }  // namespace sedge

@@ -1,6 +1,7 @@
 #include "schema/support/text/json_documents.h"
 
 #include "schema/support/text/json_views.h"
+#include "schema/support/text/record_json.h"
 
 namespace sedge {
 namespace {
@@ -116,14 +117,9 @@ std::string removed_user_json(std::string_view user, JsonStyle style) {
 
 std::string record_json(std::string_view topic, PartitionIndex partition, Offset offset, const RecordView& record,
                         const std::optional<RecordOrigin>& origin) {
-    Json json = record_view(topic, partition, offset, record);
-    if (origin) {
-        json["origin"] = {{"mesh", origin->mesh_id},
-                          {"topic", origin->topic},
-                          {"partition", origin->partition.value},
-                          {"offset", origin->offset.value}};
-    }
-    return dumped(json);
+    std::string text;
+    append_record_json(topic, partition, offset, record, origin, text);
+    return text;
 }
 
 }  // namespace sedge

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <charconv>
 #include <cmath>
-#include <set>
 #include <span>
 
 #include "schema/support/closest_name.h"
@@ -18,6 +17,7 @@ namespace {
 using JsonKind = JsonNode::Kind;
 
 constexpr std::string_view kBase64Suffix = "_base64";
+constexpr std::size_t kUsualFields = 8;
 
 Status refuse_field(std::string_view name, const std::string& why) {
     return {ErrorCode::bad_request, "\"" + std::string(excerpt(name)) + "\" " + why};
@@ -114,10 +114,12 @@ Status refuse_unknown_field(const std::string& name, std::string_view advice) {
 Result<JsonRecord> record_from_json(const JsonNode& object, std::uint64_t now_ms, std::string_view advice) {
     JsonRecord record;
     const JsonNode* headers = nullptr;
-    std::set<std::string_view> seen;
+    std::vector<std::string_view> seen;  // an unknown name ends the loop
+    seen.reserve(kUsualFields);
     for (const JsonNode& field : object.children) {
         const std::string_view name = field.name == "timestamp_ms" ? "timestamp" : without_base64_suffix(field.name);
-        if (!seen.insert(name).second) return refuse_field(name, "is given twice");
+        if (std::ranges::contains(seen, name)) return refuse_field(name, "is given twice");
+        seen.push_back(name);
         Status status;
         if (name == "key" || name == "value")
             status = read_bytes(field.name, field, name == "key" ? record.key : record.value);
@@ -129,7 +131,8 @@ Result<JsonRecord> record_from_json(const JsonNode& object, std::uint64_t now_ms
             status = refuse_unknown_field(field.name, advice);
         if (!status.ok()) return status;
     }
-    if (!seen.contains("value")) return refuse_field("value", R"(is missing; a tombstone has "value": null)");
+    if (!std::ranges::contains(seen, "value"))
+        return refuse_field("value", R"(is missing; a tombstone has "value": null)");
     if (headers != nullptr)
         if (Status status = read_headers(*headers, record); !status.ok()) return status;
     return record;

@@ -1,5 +1,7 @@
 #include "schema/support/text/json_tree.h"
 
+#include <algorithm>
+#include <climits>
 #include <nlohmann/json.hpp>
 #include <utility>
 
@@ -46,7 +48,7 @@ class JsonTreeBuilder final : public nlohmann::json_sax<nlohmann::json> {
     const std::string& error() const { return error_; }
 
   private:
-    static constexpr std::size_t kMostCauseBytes = 120;
+    static constexpr std::size_t kMostCauseBytes = 120, kUsualMembers = 8;
 
     bool add(Kind kind, std::string text) {
         open_.back().children.push_back({kind, std::exchange(name_, {}), std::move(text), {}});
@@ -60,6 +62,7 @@ class JsonTreeBuilder final : public nlohmann::json_sax<nlohmann::json> {
 
     bool begin_nested(Kind kind) {
         open_.push_back({kind, std::exchange(name_, {}), {}, {}});
+        if (kind == Kind::object && nodes_ < kUsualMembers) open_.back().children.reserve(kUsualMembers);
         if (open_.size() - 1 > kMaxJsonDepth) error_ = formatted("nested deeper than {} levels", kMaxJsonDepth);
         return count_node();
     }
@@ -78,24 +81,45 @@ class JsonTreeBuilder final : public nlohmann::json_sax<nlohmann::json> {
     std::string error_;
 };
 
-void append_compact(const JsonNode& node, std::string& out) {
+}  // namespace
+
+// The library's writer needs a node of its own for each string, which takes longer than the escaping.
+void append_json_string(std::string_view text, std::string& out) {
+    const std::size_t start = out.size();
+    bool is_usual = is_utf8(as_bytes(text));
+    out.resize_and_overwrite(start + 2 * text.size() + 2, [&](char* begin, std::size_t) {
+        char* end = begin + start;
+        unsigned char least = UCHAR_MAX;
+        *end++ = '"';
+        for (const char each : text) {
+            *end = '\\';
+            end += each == '"' || each == '\\' ? 1 : 0;
+            *end++ = each;
+            least = std::min(least, static_cast<unsigned char>(each));
+        }
+        *end++ = '"';
+        is_usual = is_usual && least >= ' ';
+        return is_usual ? static_cast<std::size_t>(end - begin) : start;
+    });
+    if (!is_usual) out += nlohmann::json(text).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+}
+
+void append_compact_json(const JsonNode& node, std::string& out) {
+    if (node.kind == JsonNode::Kind::string) return append_json_string(node.text, out);
     const bool is_object = node.kind == JsonNode::Kind::object;
-    if (!is_object && node.kind != JsonNode::Kind::array) {
-        out += node.kind == JsonNode::Kind::string ? nlohmann::json(node.text).dump() : node.text;
-        return;
-    }
+    if (!is_object && node.kind != JsonNode::Kind::array) return void(out += node.text);
     out += is_object ? '{' : '[';
     for (const JsonNode& child : node.children) {
         if (&child != &node.children.front()) out += ',';
-        if (is_object) out.append(nlohmann::json(child.name).dump()).append(":");
-        append_compact(child, out);
+        if (is_object) append_json_string(child.name, out);
+        if (is_object) out += ':';
+        append_compact_json(child, out);
     }
     out += is_object ? '}' : ']';
 }
 
-}  // namespace
-
-Result<JsonNode> parse_json(std::string_view text, std::size_t max_nodes) {
+// Otherwise the library's lexer makes a call for each byte.
+[[gnu::flatten]] Result<JsonNode> parse_json(std::string_view text, std::size_t max_nodes) {
     // The library takes a zero byte for the end of its input, and would ignore the rest.
     if (const std::size_t zero = text.find('\0'); zero != std::string_view::npos)
         return Status{ErrorCode::bad_request, formatted("at byte {}: a zero byte", zero + 1)};
@@ -107,7 +131,7 @@ Result<JsonNode> parse_json(std::string_view text, std::size_t max_nodes) {
 
 std::string compact_json(const JsonNode& node) {
     std::string out;
-    append_compact(node, out);
+    append_compact_json(node, out);
     return out;
 }
 

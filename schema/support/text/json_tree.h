@@ -26,5 +26,8 @@ struct JsonNode {
 Result<JsonNode> parse_json(std::string_view text, std::size_t max_nodes = SIZE_MAX);
 // The node as JSON without spaces.
 std::string compact_json(const JsonNode& node);
+void append_compact_json(const JsonNode& node, std::string& out);
+// In quotes. What is not UTF-8 becomes U+FFFD.
+void append_json_string(std::string_view text, std::string& out);
 
 }  // namespace sedge

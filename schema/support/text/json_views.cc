@@ -2,8 +2,7 @@
 
 #include <algorithm>
 
-#include "schema/support/text/base64.h"
-#include "schema/support/utf8.h"
+#include "schema/support/text/record_json.h"
 
 namespace sedge::json_views {
 namespace {
@@ -33,45 +32,6 @@ Json partition_view(const PartitionInfo& partition, bool with_offsets) {
     if (partition.stable_end) json["stable_end"] = partition.stable_end->value;
     json["bytes"] = partition.bytes;
     return json;
-}
-
-// The field's name and its value.
-std::pair<std::string, Json> bytes_field(std::string_view name, const std::optional<ByteView>& bytes) {
-    if (!bytes) return {std::string(name), Json()};
-    if (is_utf8(*bytes)) return {std::string(name), Json(as_text(*bytes))};
-    return {std::string(name) + "_base64", Json(to_base64(*bytes))};
-}
-
-void put_bytes(Json& json, std::string_view name, const std::optional<ByteView>& bytes) {
-    auto [field, value] = bytes_field(name, bytes);
-    json[field] = std::move(value);
-}
-
-std::optional<ByteView> header_value(const RecordHeader& header) {
-    return header.is_nil ? std::nullopt : std::optional(header.value);
-}
-
-Json headers_view(const std::vector<RecordHeader>& headers) {
-    Json json = Json::object();
-    for (const RecordHeader& header : headers) {
-        auto [field, value] = bytes_field(header.name, header_value(header));
-        const bool is_repeated = json.contains(field);
-        Json& known = json[field];
-        if (is_repeated && !known.is_array()) known = Json::array({known});
-        if (known.is_array()) {
-            known.push_back(std::move(value));
-        } else {
-            known = std::move(value);
-        }
-    }
-    return json;
-}
-
-// An object shows neither the order of repeated names, nor whether "a_base64" is the header "a".
-bool needs_header_list(const std::vector<RecordHeader>& headers) {
-    return std::ranges::any_of(headers, [&headers](const RecordHeader& each) {
-        return each.name.ends_with("_base64") || std::ranges::count(headers, each.name, &RecordHeader::name) > 1;
-    });
 }
 
 }  // namespace
@@ -104,22 +64,9 @@ Json topic_view(const TopicInfo& topic, bool with_details) {
 }
 
 Json record_view(std::string_view topic, PartitionIndex partition, Offset offset, const RecordView& record) {
-    Json json;
-    json["topic"] = topic;
-    json["partition"] = partition.value;
-    json["offset"] = offset.value;
-    json["timestamp_ms"] = record.timestamp_ms;
-    put_bytes(json, "key", record.key);
-    put_bytes(json, "value", record.value);
-    json["headers"] = headers_view(record.headers);
-    if (needs_header_list(record.headers)) {
-        json["header_list"] = array_of(record.headers, [](const RecordHeader& header) {
-            Json entry{{"name", header.name}};
-            put_bytes(entry, "value", header_value(header));
-            return entry;
-        });
-    }
-    return json;
+    std::string text;
+    append_record_json(topic, partition, offset, record, std::nullopt, text);
+    return Json::parse(text);
 }
 
 Json classic_view(const ClassicGroupInfo& group) {
