@@ -186,6 +186,14 @@ void forget_producer(Buffer& batch) {
                            bytes.subspan(header.body_at()));
 }
 
+void mark_as_repeated(Buffer& batch) {
+    const BatchHeader header = *read_batch_header(batch);
+    Result<BatchExtension> extension = read_extension(header, batch);
+    if (!extension.ok() || !extension->step || header.is_empty) return;
+    extension->is_repeated = true;
+    batch = assemble_batch(header, encode_extension(*extension), ByteView(batch).subspan(header.body_at()));
+}
+
 bool agree_at(ByteView one, ByteView other, Offset offset) {
     const std::optional<Buffer> record = record_alone(one, offset);
     return record && record == record_alone(other, offset);

@@ -26,6 +26,8 @@ Result<std::vector<Buffer>> repack(std::span<const Buffer> batches, Offset from,
 // Clears the producer's id, sequence and transaction, which mean nothing in another mesh. A marker becomes a hole.
 // Requires a verified batch.
 void forget_producer(Buffer& batch);
+// If a link has brought the batch: see BatchExtension::is_repeated.
+void mark_as_repeated(Buffer& batch);
 
 // True if both batches cover this offset, and have the same record there or both none.
 bool agree_at(ByteView one, ByteView other, Offset offset);

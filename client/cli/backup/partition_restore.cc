@@ -5,6 +5,7 @@
 
 #include "client/cli/backup/batches.h"
 #include "client/cli/clocks.h"
+#include "schema/site_uplink.h"
 #include "schema/support/format.h"
 
 namespace sedge::cli::backup {
@@ -18,6 +19,13 @@ Status foreign_record(Offset offset) {
         formatted("offset {} in the mesh differs from the backup, so another client has written there", offset.value)};
 }
 
+// A device may have got a hub's command after the backup, and must not carry it out twice.
+bool holds_commands(const Manifest& manifest, std::string_view topic) {
+    return manifest.links && std::ranges::any_of(*manifest.links, [&](const SealedLink& each) {
+               return is_uplink(each.link) && each.link.pull_as == topic;
+           });
+}
+
 }  // namespace
 
 PartitionRestore::PartitionRestore(MeshCalls& mesh, const Directory& directory, const Manifest& manifest,
@@ -26,7 +34,8 @@ PartitionRestore::PartitionRestore(MeshCalls& mesh, const Directory& directory, 
       directory_(directory),
       place_(place),
       address_{manifest.copies[place.copy].name, place.partition},
-      copy_(manifest.copies[place.copy].partitions[place.partition.value]) {}
+      copy_(manifest.copies[place.copy].partitions[place.partition.value]),
+      holds_commands_(holds_commands(manifest, address_.topic)) {}
 
 // --- What the mesh has ---
 
@@ -123,6 +132,7 @@ Status PartitionRestore::append_merged(std::vector<Buffer>& batches, std::size_t
 
 Status PartitionRestore::append(Buffer batch) {
     const Offset end = read_batch_header(batch)->end_offset();
+    if (holds_commands_) mark_as_repeated(batch);
     ProduceRequest request;
     request.topic = address_.topic;
     request.partition = address_.partition;

@@ -37,6 +37,7 @@ class PartitionRestore {
     const PartitionPlace place_;
     const PartitionAddress address_;
     const PartitionCopy& copy_;
+    const bool holds_commands_;
     Offset position_;
 };
 

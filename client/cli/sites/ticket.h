@@ -8,17 +8,11 @@
 #include "client/cli/link/invitation_file.h"
 #include "client/cli/settings.h"
 #include "client/client_keys.h"
+#include "schema/site_uplink.h"
 
 namespace sedge::cli {
 
-// All sites share these two topics of the hub. A key begins with its site's name.
-inline constexpr std::string_view kUpTopic = "sites.up", kDownTopic = "sites.down";
-inline constexpr std::string_view kUplinkName = "hub";
-
 inline bool is_topic_of_sites(std::string_view topic) { return topic == kUpTopic || topic == kDownTopic; }
-inline bool is_uplink(const LinkDefinition& link) {
-    return link.name == kUplinkName && !link.key_prefix.empty() && link.as == kUpTopic;
-}
 
 // All that the site's user may do at the hub.
 std::vector<Permission> site_permissions(const std::string& site);

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "schema/site_uplink.h"
+
 namespace sedge::gateway::link {
 namespace {
 
@@ -15,7 +17,7 @@ std::uint64_t to_wall_ms(std::uint64_t monotonic_ms, std::uint64_t now_ms, std::
 
 // The usual advice, to add a user or a permission by hand, would let a site with a ticket reach beyond its name.
 void advise_on_ticket(const LinkDefinition& link, std::optional<LinkStall>& stall) {
-    if (!stall || link.key_prefix.empty() || link.as != "sites.up") return;
+    if (!stall || !is_uplink(link)) return;
     const std::string renewal = "run there `sedge site add " + link.key_prefix.substr(0, link.key_prefix.size() - 1) +
                                 " --renew` with the site's filters, and join again with the new ticket";
     if (stall->reason == "unknown_user") stall->message = "the hub does not know the site's ticket; " + renewal;
