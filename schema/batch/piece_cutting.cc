@@ -115,6 +115,9 @@ class PieceGatherer {
         if (!key) return false;
         changed_key_ = std::move(*key);
         record_.key = changed_key_.empty() ? std::nullopt : std::optional(as_bytes(changed_key_));
+        // A site cannot read its hub's clocks, so a command would never expire by them. It ages by its timestamp.
+        if (!rules_.rekeying.removed.empty())
+            std::erase_if(record_.headers, [](const RecordHeader& each) { return each.name == mqtt::kSinceHeader; });
         const auto header = std::ranges::find(record_.headers, mqtt::kResponseTopicHeader, &RecordHeader::name);
         if (header == record_.headers.end()) return true;
         if (std::optional<std::string> topic = rules_.rekeying.of(as_text(header->value)))

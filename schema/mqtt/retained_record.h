@@ -18,6 +18,8 @@ inline constexpr std::string_view kQosHeader = "mqtt.qos";
 inline constexpr std::string_view kNoLocalHeader = "mqtt.no_local";
 inline constexpr std::string_view kRetainHeader = "mqtt.retain";
 inline constexpr std::string_view kExpiryHeader = "mqtt.message_expiry";
+// Of a message with an expiry: its timestamp, and the clocks of its node; see MessageAges.
+inline constexpr std::string_view kSinceHeader = "mqtt.since";
 inline constexpr std::string_view kResponseTopicHeader = "mqtt.response_topic";
 inline constexpr std::string_view kPlaceHeader = "mqtt.place";
 // Of a retained message whose timestamp is not above the version of the one that it replaces: a number that is.

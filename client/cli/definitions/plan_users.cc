@@ -167,6 +167,17 @@ void keep_ticket(Plan& plan, const UserInfo& site, WantedUser& wanted) {
     wanted.keeps_old = site.has_old_credential;
 }
 
+// `sedge site remove` leaves a revocation.
+bool is_removed_site(Plan& plan, const Section& section, const WantedUser& wanted) {
+    if (plan.issues_ticket || !has_ticket(UserInfo{.name = section.name, .permissions = wanted.permissions}))
+        return false;
+    const auto revocations = plan.mesh.calls.revocations();
+    if (!revocations.ok()) plan.refuse(section, revocations.status());
+    if (!revocations.ok() || !std::ranges::contains(*revocations, section.name, &Revocation::user)) return false;
+    plan.warnings.push_back("the site '" + section.name + "' was removed, and stays so; only `site add` changes that");
+    return true;
+}
+
 Status check_user(const Plan& plan, const std::string& name, const WantedUser& wanted, std::set<std::string>& keys) {
     if (name == kEveryUser)
         return wanted.public_key ? mistake("public_key: '*' stands for every user, and has no key") : Status{};
@@ -210,6 +221,7 @@ void plan_users(Plan& plan) {
         if (const Status status = check_user(plan, section.name, wanted, keys); !status.ok())
             plan.refuse(section, status);
         const UserInfo* old = plan.mesh.find_user(section.name);
+        if (old == nullptr && is_removed_site(plan, section, wanted)) continue;
         if (old != nullptr && has_ticket(*old) && !plan.issues_ticket) keep_ticket(plan, *old, wanted);
         plan_credentials(plan, section, wanted, old);
         plan_permissions(plan, section.name, old != nullptr ? old->permissions : std::vector<Permission>(),

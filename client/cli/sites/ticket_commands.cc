@@ -11,6 +11,7 @@
 #include "client/cli/security/permission_text.h"
 #include "client/cli/sites/commands.h"
 #include "client/cli/sites/ticket.h"
+#include "schema/mqtt/topic_names.h"
 #include "schema/support/format.h"
 #include "schema/support/printable.h"
 #include "schema/z85.h"
@@ -43,6 +44,21 @@ Result<std::string> ticket_secret(const SiteArguments& arguments, const std::str
     return to_z85(pair->secret_key.value_or(CurveKey{}));
 }
 
+// The hub's rules hold for all sites, so a new one must not turn the messages of another site around.
+Status check_direction(const MeshState& mesh, const InvitationFile& ticket, const MqttRule& wanted) {
+    for (const MqttRule& rule : mesh.rules.rules) {
+        if (rule.topic == wanted.topic || !is_topic_of_sites(rule.topic) || !mqtt::overlaps(rule.filter, wanted.filter))
+            continue;
+        const auto is_that_rule = [&rule](const std::string& filter) { return rule.filter == "+/" + filter; };
+        if (std::ranges::any_of(rule.topic == kUpTopic ? ticket.up : ticket.down, is_that_rule)) continue;
+        return mistake(
+            formatted("'{}' overlaps '{}', which goes {} for all sites. Choose another filter. If no site needs that "
+                      "rule: sedge mqtt rule remove '{}'",
+                      wanted.filter, rule.filter, rule.topic == kUpTopic ? "up" : "down", rule.filter));
+    }
+    return {};
+}
+
 Result<Definitions> hub_definitions(const MeshState& mesh, const InvitationFile& ticket,
                                     const SiteArguments& arguments) {
     Definitions wanted;
@@ -54,7 +70,9 @@ Result<Definitions> hub_definitions(const MeshState& mesh, const InvitationFile&
             if (rule != mesh.rules.rules.end() && rule->topic != topic)
                 return mistake(
                     formatted("the hub stores '{}' in '{}' already; choose another filter", rule->filter, rule->topic));
-            if (rule == mesh.rules.rules.end()) add_text(wanted.rules, "+/" + each, topic);
+            if (rule != mesh.rules.rules.end()) continue;
+            if (Status status = check_direction(mesh, ticket, {"+/" + each, topic}); !status.ok()) return status;
+            add_text(wanted.rules, "+/" + each, topic);
         }
     }
     const UserInfo* old = mesh.find_user(ticket.site);
@@ -154,9 +172,12 @@ int site_remove(const Context& context, const SiteArguments& arguments) {
     const UserInfo* user = mesh.find_user(name);
     if (user != nullptr && !has_ticket(*user))
         plan.refuse(0, "the user '" + name + "' has no ticket; see `sedge user remove` and `sedge site forget`");
-    if (user != nullptr)
-        plan.changes.push_back(
-            {"remove", "user", name, "its ticket is cancelled", [&] { return mesh.admin.remove_user(name); }});
+    // By the revocation, `apply` knows that an old export must not bring the site back.
+    const auto cancel = [&] {
+        const Result<Revocation> revoked = revoke_user(mesh.admin, name);
+        return revoked.ok() ? mesh.admin.remove_user(name) : revoked.status();
+    };
+    if (user != nullptr) plan.changes.push_back({"remove", "user", name, "its ticket is cancelled", cancel});
     if (user != nullptr || std::ranges::contains(mesh.expectations, name, &SiteExpectation::pattern))
         plan.changes.push_back(
             {"remove", "site", name, {}, [&] { return mesh.calls.call({}, ForgetSiteRequest{name}).status; }});

@@ -71,8 +71,8 @@ void count_month_bytes(const SiteReport& before, SiteReport& report, std::uint32
 // A box that replaces another has a new mesh id. Only two meshes that share a user take turns.
 void set_site_report(SiteInfo& site, SiteReport report) {
     // Devices may have written since the last report, and their sessions are gone with the commands in them.
-    const bool had_backlog =
-        site.report.lag_records != 0 || site.report.usage.devices != 0 || site.report.usage.absent_devices != 0;
+    // A site of release 0.4 reports no boxes, and has no ticket.
+    const bool had_backlog = site.report.lag_records != 0 || site.report.usage.boxes != 0;
     const bool is_abandoned = std::ranges::count(site.report.problems, kBacklogAbandoned) != 0 ||
                               (report.mesh_id != site.report.mesh_id && had_backlog);
     if (is_abandoned && std::ranges::count(report.problems, kBacklogAbandoned) == 0)

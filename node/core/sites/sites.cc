@@ -42,7 +42,7 @@ std::string trouble_text(const SiteInfo& site) {
             "ticket may be stolen, cancel it with `sedge site add {} --renew`. Then run: {}",
             site.name, fresh_start_of(site));
     if (std::ranges::contains(site.report.problems, kBacklogAbandoned))
-        return "a new mesh has replaced one that had devices or unsent records. The hub may lack its last records, and "
+        return "a new mesh has replaced the site's former one. The hub may lack that one's last records, and "
                "its devices the commands that waited. To accept that: " +
                fresh_start_of(site);
     if (site.report.problems.empty()) return {};

@@ -1,5 +1,7 @@
 """Sites that `sedge init` has made join a hub with their tickets."""
 
+import time
+
 import pytest
 
 from harness import Sedge, wait_until
@@ -52,11 +54,17 @@ def test_a_command_can_be_followed_to_its_device(new_node, hub, oslo, tmp_path):
     assert b"did you mean 'oslo'" in hub.run("mqtt", "publish", "olso/cmd/pump", "stop", ok=False).stderr
     hub.run("mqtt", "publish", "bergen/cmd/pump", "stop")
     hub.run("mqtt", "publish", "oslo/cmd/pump", "late", "--expires", "1s")
+    hub.run("user", "add", "office", "--password-stdin", stdin=b"office")
+    hub.run("acl", "allow", "office", "write", "--topic", "sites.down")
+    expiry = ["-V", "5", "-D", "publish", "message-expiry-interval", "1"]
+    hub.mqtt("pub", "office", "-t", "oslo/cmd/pump", "-m", "late too", *expiry)
+    expired_s = time.time() + 1
     hub.run("mqtt", "publish", "oslo/cmd/pump", "start", "--expires", "5m", "--wait")
     assert [hub.json("site", "describe", each)["waiting_commands"] for each in ("oslo", "bergen")] == [0, 1]
     wait_until(lambda: (hub.json("site", "describe", "oslo")["usage"] or {}).get("waiting_messages"), "it waits")
+    wait_until(lambda: time.time() > expired_s, "the commands have expired")
     assert oslo.mqtt("sub", "pump", "-c", "-v", "-t", "cmd/pump/#", "-C", "1") == ["cmd/pump start"]
-    assert oslo.lines("consume", "sites.down", "-e") == ["late", "start"]
+    assert oslo.lines("consume", "sites.down", "-e") == ["late", "late too", "start"]
 
 
 def test_a_new_box_displaces_the_former_one_and_a_ticket_can_be_cancelled(new_node, hub, oslo, tmp_path):
@@ -100,15 +108,38 @@ def test_a_file_that_would_harm_the_fleet_is_caught(hub, oslo, tmp_path):
     warnings = oslo.run("apply", file, "--check", ok=False).stderr
     assert all(each in warnings for each in (b"lack the user 'pump'", b"did you mean 'sites.down'", b"'%u' stands"))
 
+    for option, other in (("--up", "cmd/valve/#"), ("--down", "plant/valve/#")):
+        refusal = hub.run("site", "add", "rome", option, other, "--out", tmp_path / "rome.ticket", ok=False).stderr
+        assert b"for all sites" in refusal
+    hub.run("site", "remove", "oslo")
+    assert b"was removed, and stays so" in hub.run("apply", tmp_path / "hub.toml").stderr
+    assert "oslo" not in hub.run("user", "list").stdout.decode()
 
-def test_the_hub_reports_that_a_swapped_box_had_devices(hub, oslo, tmp_path):
-    oslo.mqtt("sub", "pump", "-c", "-t", "cmd/pump", "-E")
-    wait_until(lambda: (hub.json("site", "describe", "oslo")["usage"] or {}).get("absent_devices"), "the report")
+
+def test_the_hub_reports_a_swapped_box(hub, oslo, tmp_path):
+    wait_until(lambda: hub.json("site", "describe", "oslo")["usage"], "the report")
     [(host, box)] = oslo.boxes.items()
     box.kill()
     oslo.new_box(host).wait_ready()
     oslo.run("apply", tmp_path / "site.toml")
     wait_until(lambda: "commands that waited" in (hub.advice("site_problem") or ""), "the alarm")
+
+
+def test_a_restored_site_repeats_no_command_that_waited_in_its_backup(hub, oslo, tmp_path):
+    next_command = ["sub", "pump", "-c", "-t", "cmd/pump", "-C", "1"]
+    oslo.mqtt("sub", "pump", "-c", "-t", "cmd/pump", "-E")
+    hub.run("mqtt", "publish", "oslo/cmd/pump", "start", "--wait")
+    oslo.run("backup", tmp_path / "backup")
+    assert oslo.mqtt(*next_command) == ["start"]
+    [(host, box)] = oslo.boxes.items()
+    box.kill()
+    oslo.new_box(host).wait_ready()
+    oslo.run("restore", tmp_path / "backup")
+    oslo.run("site", "join", oslo.folder / "ticket")
+    hub.run("mqtt", "publish", "oslo/cmd/pump", "stop", "--wait")
+    assert oslo.mqtt(*next_command) == ["stop"]
+    wait_until(lambda: "former disk" in (oslo.advice("mqtt_gap") or ""), "health names the withheld command")
+    assert oslo.lines("consume", "sites.down", "-e") == ["start", "stop"]
 
 
 def test_a_site_grows_and_its_hub_sees_a_dead_box(hub, oslo):

@@ -30,9 +30,6 @@ inline constexpr std::string_view kNumberHeader = "mqtt.number";
 // Of a retained message that a link has brought; see ChunkRecord::origin.
 inline constexpr std::string_view kCopiedHeader = "mqtt.copied";
 
-// Of a message with an expiry: its timestamp, and the clocks of its node; see MessageAges.
-inline constexpr std::string_view kSinceHeader = "mqtt.since";
-
 // Converts publishes one after the other, and reuses its memory.
 class RecordMaker {
   public:
