@@ -36,13 +36,13 @@ int fail(const Status& status) {
     std::_Exit(exit_status);
 }
 
-NodeHooks process_hooks(std::optional<StartExtension>& long_start) {
+NodeHooks process_hooks(const NodeConfig& config, std::optional<StartExtension>& long_start) {
     NodeHooks hooks;
     hooks.recovering = [&long_start] { long_start.emplace(); };
     hooks.progress = [watchdog = ServiceWatchdog()](Now now) mutable { watchdog.report_progress(now.monotonic_ms); };
-    hooks.ready = [&long_start](const std::string& name, const std::string& clients) {
+    hooks.ready = [&config, &long_start](const std::string& name, const std::string& clients) {
         long_start.reset();
-        keep_large_blocks();
+        keep_large_blocks(MemoryPlan::of(config.max_memory).bytes);
         // stdout can stall as stderr can.
         LineWriter(STDOUT_FILENO, 0, {}).write("ready node=" + name + " clients=" + clients + "\n");
         notify_service("READY=1\nSTATUS=serving " + clients);
@@ -80,7 +80,7 @@ std::optional<int> run_node(const NodeConfig& config, const std::vector<std::str
     auto signals = Signals::open();
     if (!signals.ok()) return fail(signals.status());
     std::optional<StartExtension> long_start;
-    Node node({config, process_hooks(long_start)});
+    Node node({config, process_hooks(config, long_start)});
     std::optional<SignalThread> signal_thread(std::in_place, std::move(signals).value(), [&](Signals::Event event) {
         if (event == Signals::Event::stop) node.request_stop();
         else reload(arguments, node);

@@ -40,9 +40,6 @@
 namespace sedge::node {
 namespace {
 
-constexpr std::uint64_t kTrimIntervalMs = 2'000;
-constexpr std::uint64_t kQuietBytes = 64u << 10;  // received and sent within that interval
-
 SecurityOptions security_options(const NodeConfig& config) {
     SecurityOptions security;
     security.has_keys = config.security.keys.has_value();
@@ -94,7 +91,7 @@ BrokerOptions broker_options(const NodeConfig& config, const NodeIdentity& ident
     options.epoch = jump_epoch(Epoch{std::max(identity.epoch, derived)}, random_bits());
     options.segment_bytes = segment_bytes_of(config);
     options.journal_page_bytes = lmdb_page_bytes();
-    options.memory_bytes = usable_memory_bytes();
+    options.memory_bytes = MemoryPlan::of(config.max_memory).bytes;
     return options;
 }
 
@@ -198,6 +195,8 @@ Status Node::open_ports() {
     client_options.ipc_path = config_.ipc_listen;
     client_options.max_connections = limits.clients;
     client_options.replies = reply_limits(config_.broker);
+    client_options.max_unfinished_bytes =
+        std::min(client_options.max_unfinished_bytes, memory_.plan().unfinished_bytes());
     client_options.security = config_.security;
     client_options.admission = client_admission();
     auto clients = ClientListener::open(network_, client_options);
@@ -218,8 +217,8 @@ Status Node::open_ports() {
 }
 
 Status Node::open_listeners(const ConnectionLimits& limits, const SharedFiles& files) {
-    const ListenerSurroundings around{config_,   directory_->identity().node_name, tls_, waker_, network_, quotas_,
-                                      passwords_};
+    const ListenerSurroundings around{
+        config_, directory_->identity().node_name, tls_, waker_, network_, quotas_, passwords_, memory_.pool()};
     Status status;
     const auto add = [&](Result<StreamListener::Handle> opened) {
         if (opened.ok()) return listeners_.push_back(std::move(opened).value());
@@ -239,9 +238,9 @@ std::string Node::listener_address(std::string_view name) const {
 }
 
 Status Node::open_plain_port(const SharedFiles& files) {
-    auto plain = ZmqPlainPort::open(network_,
-                                    {config_, directory_->identity().node_name, files.leaving_some(),
-                                     MessageLimit{segment_bytes_of(config_), usable_memory_bytes()}.bytes(), &quotas_});
+    auto plain = ZmqPlainPort::open(network_, {config_, directory_->identity().node_name, files.leaving_some(),
+                                               MessageLimit{segment_bytes_of(config_), memory_.plan().bytes}.bytes(),
+                                               &quotas_, &memory_.socket_input(), &memory_.socket_output()});
     if (!plain.ok()) return plain.status();
     plain_ = std::move(plain).value();
     return {};
@@ -464,6 +463,7 @@ void Node::housekeeping(Now now) {
     wear_.update({now.monotonic_ms, journal.bytes_written, journal.bytes_stored});
     broker_->on_problems("wear", wear_.problems(directory_->identity().node_name));
     broker_->on_problems("tls", certificates_.problems(now.wall_ms, directory_->identity().node_name));
+    broker_->on_problems("memory", memory_.problems(now.monotonic_ms, directory_->identity().node_name));
     auto problems = broker_->health(now);
     problem_log_.update(problems);
     if (config_.http || broker_->wants_diagnostics()) {
@@ -477,6 +477,7 @@ void Node::housekeeping(Now now) {
                              metrics);
         plain_->add_metrics(metrics);
         quotas_.add_metrics(metrics);
+        memory_.add_metrics(metrics);
         add_listener_metrics(now, metrics);
         add_operator_metrics(problems, disk_free_bytes, metrics);
         const bool keeps_series =
@@ -494,8 +495,8 @@ void Node::housekeeping(Now now) {
         board_.publish(
             {now.monotonic_ms, std::move(text), std::move(problems), is_stopping_, std::move(metrics), obstacle});
     }
-    trim_if_quiet(clients.bytes_received + clients.bytes_sent + peers.bytes_received + peers.bytes_sent,
-                  now.monotonic_ms);
+    memory_.trim_if_quiet(clients.bytes_received + clients.bytes_sent + peers.bytes_received + peers.bytes_sent,
+                          now.monotonic_ms);
 }
 
 void Node::add_listener_metrics(Now now, std::vector<Metric>& metrics) const {
@@ -535,13 +536,6 @@ void Node::report_key_mismatches() {
         mismatches.push_back({peer.node, key_mismatch_text(peer.address, peer.refusal)});
     }
     broker_->addresses().on_key_mismatches(std::move(mismatches));
-}
-
-// Returns the memory of a burst to the system when the burst is over, even if a trickle continues.
-void Node::trim_if_quiet(std::uint64_t traffic_bytes, std::uint64_t now_ms) {
-    if (now_ms < next_trim_ms_) return;
-    next_trim_ms_ = now_ms + kTrimIntervalMs;
-    if (traffic_bytes - std::exchange(traffic_at_last_trim_bytes_, traffic_bytes) <= kQuietBytes) trim_memory();
 }
 
 }  // namespace sedge::node

@@ -17,6 +17,7 @@
 #include "node/io/http/snapshot_board.h"
 #include "node/io/listener/certificate_watch.h"
 #include "node/io/listener/stream_listener.h"
+#include "node/io/node_memory.h"
 #include "node/io/os/problem_log.h"
 #include "node/io/os/shared_files.h"
 #include "node/io/quota/fetch_pacer.h"
@@ -103,7 +104,6 @@ class Node {
     void report_limits(Now now, std::vector<LimitUse> uses);
     void report_losses(Now now);
     void report_segment_wait(Now now);
-    void trim_if_quiet(std::uint64_t traffic_bytes, std::uint64_t now_ms);
 
     NodeConfig config_;  // constant once the ports are open
     const NodeHooks hooks_;
@@ -118,6 +118,7 @@ class Node {
     TransportLimits transport_limits_;
     SegmentWait segment_wait_;
     WearWatch wear_;
+    NodeMemory memory_{MemoryPlan::of(config_.max_memory)};
     std::unique_ptr<DataDirectory> directory_;  // its lock covers everything below
     std::unique_ptr<TrustedTimeFile> trusted_time_;
     std::unique_ptr<OwnHost> own_host_;     // null if the options name the advertised host
@@ -142,8 +143,6 @@ class Node {
     std::atomic<std::uint64_t> disk_used_bytes_{0};
     bool is_stopping_ = false;
     bool is_removed_ = false;
-    std::uint64_t next_trim_ms_ = 0;
-    std::uint64_t traffic_at_last_trim_bytes_ = 0;
 };
 
 }  // namespace sedge::node

@@ -23,7 +23,7 @@ SIMULATORS = {
 }
 SOAKS = (
     "killed stopped cut muted restarted upgraded secured refilled grown scaled distant churned compacted semantics "
-    "shipped enrolled fleet"
+    "shipped enrolled fleet crowded"
 ).split()
 SITE_SEEDS = (1, 2, 3)
 FUZZ_SECONDS = 600
@@ -65,6 +65,7 @@ def all_parts() -> Parts:
         "bench.peers": "scripts/bench_peers --check",
         "bench.kafka": "scripts/bench_kafka_tools --check",
         "bench.mqtt": "scripts/bench_mqtt --check",
+        "bench.text": "scripts/bench_text --check",
         "bench.zmq": "scripts/bench_zmq --check",
     }
     return {name: command.split() for name, command in commands.items()}

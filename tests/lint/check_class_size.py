@@ -19,7 +19,7 @@ MORE_DATA_MEMBERS = {
     "GroupConsumer::Impl": 32,
     "LmdbJournal": 38,
     "MappedTopic": 34,
-    "Node": 39,
+    "Node": 38,
     "ReplicaManager": 31,
     "Router": 29,
     "SessionWriter": 32,

@@ -9,12 +9,12 @@
 namespace sedge::node {
 
 struct MessageLimit {
-    // On its way through a node, a message is in memory up to six times, beside the next ones that arrive.
-    static constexpr std::uint64_t kMemoryShare = 16;
+    // On its way through a node, a message is in memory up to six times.
+    static constexpr std::uint64_t kMemoryShare = 8;
     static constexpr std::uint64_t kAmpleMemoryBytes = kMemoryShare * limits::kMaxMessageBytes;
 
     std::uint64_t segment_bytes = 0;
-    std::uint64_t memory_bytes = 0;
+    std::uint64_t memory_bytes = 0;  // max_memory
 
     // Half a segment is left to the checkpoint. The margin is for the batch's framing and the journal's.
     constexpr std::uint64_t in_segment() const {
@@ -31,7 +31,7 @@ struct MessageLimit {
         return batch_bytes <= std::max<std::uint64_t>(bytes(), limits::kMaxBatchBytes) + 4 * kStepBytes;
     }
     constexpr const char* remedy() const {
-        return is_by_memory() ? "give it 16 times that much memory"
+        return is_by_memory() ? "give it a --max-memory of 8 times that size"
                               : "raise its --segment-bytes to over twice that size";
     }
 

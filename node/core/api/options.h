@@ -80,7 +80,7 @@ struct BrokerOptions {
 
     // A journal segment takes writes until their journal_cost() sum reaches this; then the core rolls it.
     std::uint64_t segment_bytes = 256ull << 20;
-    std::uint64_t memory_bytes = MessageLimit::kAmpleMemoryBytes;  // of the machine, or of the process's cgroup
+    std::uint64_t memory_bytes = MessageLimit::kAmpleMemoryBytes;  // max_memory
     std::uint64_t journal_page_bytes = 4096;  // of the file system's cache here, and so of the journal
     std::uint64_t max_disk_bytes = 0;         // of the whole data directory; 0: only the disk bounds it
     bool drops_oldest_when_full = false;      // else the node rejects new records

@@ -114,6 +114,7 @@ inline constexpr std::array kRows{
     HealthRow{"clock_not_synchronised", Severity::notice, Witness::node, Names::any_topic},
     // Limits
     HealthRow{"at_limit", Severity::problem, Witness::node, Names::limit, true},
+    HealthRow{"memory_short", Severity::problem, Witness::node, Names::nothing},
     HealthRow{"near_limit", Severity::notice, Witness::node, Names::limit},
     HealthRow{"user_over_share", Severity::notice, Witness::node, Names::user},
     // Listeners

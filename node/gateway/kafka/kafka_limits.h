@@ -17,11 +17,8 @@ inline constexpr std::size_t kMaxStringBytes = 32'767;
 inline constexpr std::size_t kMaxPipelinedRequests = 256;
 inline constexpr std::size_t kMaxPipelinedBytes = 4U << 20;
 
-// Requests and unsent responses of all connections. Beyond it, transfers above kSmallBytes wait.
+// Requests and unsent responses of all connections, or less by max_memory. Beyond it, transfers above kSmallBytes wait.
 inline constexpr std::size_t kMaxBufferedBytes = 48U << 20;
-// Of those, the requests that have not begun. With one more of the largest size they leave memory to serve them.
-inline constexpr std::size_t kMaxInputBytes = 32U << 20;
-static_assert(kMaxInputBytes + kMaxRequestBytes < kMaxBufferedBytes);
 inline constexpr std::size_t kSmallBytes = 16U << 10;
 // While the memory is used up, a connection that holds more than kSmallBytes is closed after such a pause.
 inline constexpr std::uint64_t kStalledAfterMs = 2'000;

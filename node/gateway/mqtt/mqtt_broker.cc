@@ -117,11 +117,14 @@ std::uint64_t MqttBroker::poll() {
     context.take_next_poll_ms();
     context.has_sent_batch = false;
     context.tasks.wake_yielded();
+    if (options_.memory != nullptr) context.memory.limit_bytes = options_.memory->limit_bytes();
     do {
         parts_->poll_once();
     } while (parts_->has_work());
     parts_->host.set_timers();
     parts_->services.feeds.trim();
+    if (options_.memory != nullptr)
+        options_.memory->set_used(context.memory.buffered_bytes() + context.memory.cached_bytes);
     context.is_due(std::max(context.linger.due_ms(), context.now_ms() + 1));
     if (context.tasks.has_yielded()) context.is_due(context.now_ms() + 1);
     return context.take_next_poll_ms();
@@ -151,6 +154,8 @@ bool MqttBroker::is_stopped() const {
            !services.shares.holds_slots();
 }
 
+bool MqttBroker::is_input_short() const { return parts_->services.context.memory.is_input_short(); }
+
 std::uint64_t MqttBroker::unstored_bytes() const { return parts_->services.context.memory.queued_bytes; }
 
 std::vector<LossReport> MqttBroker::take_losses() { return std::exchange(parts_->services.context.losses, {}); }
@@ -165,7 +170,8 @@ MqttCounters MqttParts::counters() {
     result.sessions = services.table.client_sessions();
     result.retained_messages = services.retained.size();
     result.retained_bytes = services.retained.size_bytes();
-    result.buffered_bytes = memory.input_bytes + memory.unsent_bytes + memory.queued_bytes;
+    result.buffered_bytes = memory.buffered_bytes();
+    result.awaiting_memory = memory.uploads.size() + memory.downloads.size();
     result.session_bytes = services.table.size_bytes();
     result.max_session_bytes = services.table.max_bytes();
     result.shares = services.shares.size();

@@ -47,6 +47,8 @@ class MqttBroker {
     // publishes between two calls share a batch. Then take the channel's requests. Returns the monotonic time of the
     // next call at the latest.
     std::uint64_t poll();
+    // Read in small pieces while this holds, since each connection keeps one read.
+    bool is_input_short() const;
 
     // Stops reading, acknowledges what is under way, closes all connections, publishes their wills and stores their
     // sessions. Go on polling until is_stopped(), which may never become true while the mesh cannot store.

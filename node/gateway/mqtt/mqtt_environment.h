@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "node/gateway/mqtt/codec/packets.h"
+#include "node/gateway/session/memory_pool.h"
 #include "schema/mqtt/mqtt_limits.h"
 #include "schema/mqtt/mqtt_rule.h"
 #include "schema/support/fair_shares.h"
@@ -38,6 +39,7 @@ struct MqttOptions {
     bool is_secured = false;
     std::string version = "sedge";  // for $SYS/broker/version
     bool notes_visits = false;      // see visit_record.h; logins must then have addresses
+    MemoryShare* memory = nullptr;  // null: only the limits of engine_limits.h hold
 };
 
 struct MqttTime {
@@ -101,10 +103,11 @@ struct MqttCounters {
     std::uint64_t departed_clients = 0;
     std::uint64_t subscription_bytes = 0;
     std::uint64_t will_bytes = 0;
-    std::uint64_t waited_ms = 0;  // by the oldest publish, for a seam or for its partition
-    std::string stalled_share{};  // see SharePlanner::stalled_share()
-    std::string slow_client{};    // one that keeps falling behind
-    FairShares users{};           // decides at the limits, and knows who is over its share
+    std::uint64_t awaiting_memory = 0;  // clients
+    std::uint64_t waited_ms = 0;        // by the oldest publish, for a seam or for its partition
+    std::string stalled_share{};        // see SharePlanner::stalled_share()
+    std::string slow_client{};          // one that keeps falling behind
+    FairShares users{};                 // decides at the limits, and knows who is over its share
 };
 
 // No method may call the engine before it returns. After close(), and after MqttBroker::on_closed(), the engine does
@@ -117,8 +120,9 @@ class MqttEnvironment {
     // A CONNECT has arrived. Respond with MqttBroker::on_login(), also if there is nothing to check.
     virtual void authenticate(ConnectionNumber connection, std::optional<std::string_view> user,
                               std::optional<std::string_view> password) = 0;
-    // Whole packets. Report their bytes with MqttBroker::on_sent().
-    virtual void send(ConnectionNumber connection, Buffer packets) = 0;
+    // Whole packets, of which the last ends with `payload`. Keep that, and no copy, until it has left. Report the bytes
+    // of both with MqttBroker::on_sent().
+    virtual void send(ConnectionNumber connection, Buffer packets, SharedBytes payload) = 0;
     // Back-pressure; a new connection is reading. The engine buffers the bytes of one read that was under way.
     virtual void set_reading(ConnectionNumber connection, bool is_reading) = 0;
     // Close the socket once the bytes that were sent have left, or after a short time.

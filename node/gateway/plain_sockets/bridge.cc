@@ -15,8 +15,8 @@ std::unique_ptr<Bridge> make_bridge(const ZmqEntry& entry, std::string_view node
     const GroupMembership::Options group{
         group_of(entry, node_name), member_of(entry, node_name), entry.topic, {entry.keys}};
     if (entry.has_workers()) return std::make_unique<JobBridge>(channel, socket, entry, group, id);
-    auto bridge =
-        std::make_unique<PushBridge>(channel, socket, group, entry.starts_at_end ? StartAt::end : StartAt::beginning);
+    const StartAt start = entry.starts_at_end ? StartAt::end : StartAt::beginning;
+    auto bridge = std::make_unique<PushBridge>(channel, socket, group, start, StallTimeouts(), entry.output_memory);
     if (entry.socket == SocketKind::pub) bridge->serve_one_subscriber();
     return bridge;
 }

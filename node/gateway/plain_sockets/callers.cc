@@ -15,7 +15,7 @@ Callers::Callers(RequestChannel& channel, PendingReplies& replies, const ZmqEntr
     : replies_(replies),
       jobs_topic_(entry.topic),
       prefix_(formatted("{:x}.", random_id)),
-      results_(channel, {.topic = entry.results},
+      results_(channel, {.topic = entry.results, .memory = entry.output_memory},
                [this](const TopicLayout& layout) {
                    for (std::uint32_t i = 0; i < layout.partitions; ++i)
                        results_.assign(PartitionIndex{i}, std::nullopt);

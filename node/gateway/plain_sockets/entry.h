@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "node/gateway/plain_sockets/message_format.h"
+#include "node/gateway/session/memory_pool.h"
 #include "schema/limits.h"
 #include "schema/zmq_entries.h"
 
@@ -69,6 +70,9 @@ struct ZmqEntry {
     // The node sets these when it opens the socket.
     std::size_t max_message_bytes = limits::kMaxMessageBytes;  // that this node can hold
     bool has_moved = false;                                    // another node has served the peers last
+    // Of the messages that all sockets receive, and of those that they send. Null: only each socket's own limits hold.
+    MemoryShare* input_memory = nullptr;
+    MemoryShare* output_memory = nullptr;
 
     bool is_input() const {
         return socket == SocketKind::pull || socket == SocketKind::sub ||

@@ -33,7 +33,8 @@ Status check_permitted_key(const ReceivedMessage& message, const RecordView& rec
 InputBridge::InputBridge(RequestChannel& channel, PeerSocket& socket, const ZmqEntry& entry, ProducerId producer_id)
     : socket_(socket),
       reader_(entry.value_frame, entry.key_delimiter),
-      producer_(channel, {entry.topic, producer_id}, std::bind_front(&InputBridge::on_outcome, this)) {
+      producer_(channel, {.topic = entry.topic, .producer_id = producer_id, .memory = entry.input_memory},
+                std::bind_front(&InputBridge::on_outcome, this)) {
     if (entry.socket == SocketKind::rep) replies_.emplace(socket, entry.reply, !entry.results.empty());
     if (replies_ && !entry.results.empty()) callers_.emplace(channel, *replies_, entry, producer_id.value);
 }

@@ -20,7 +20,7 @@ JobBridge::JobBridge(RequestChannel& channel, PeerSocket& socket, const ZmqEntry
     : socket_(socket),
       entry_(entry),
       do_workers_ask_(entry.socket == SocketKind::rep),
-      group_(channel, group, entry.starts_at_end ? StartAt::end : StartAt::beginning),
+      group_(channel, group, entry.starts_at_end ? StartAt::end : StartAt::beginning, entry.output_memory),
       queue_(entry.keeps_key_order),
       failures_(
           channel, queue_,
@@ -28,8 +28,10 @@ JobBridge::JobBridge(RequestChannel& channel, PeerSocket& socket, const ZmqEntry
           std::bind_front(&JobBridge::on_given_up, this)),
       last_envelope_(random_id) {
     if (entry.results.empty()) return;
-    results_.emplace(channel, queue_, entry.topic, ProducerSession::Options{entry.results, {random_id}},
-                     std::bind_front(&JobBridge::on_result, this));
+    results_.emplace(
+        channel, queue_, entry.topic,
+        ProducerSession::Options{.topic = entry.results, .producer_id = {random_id}, .memory = entry.input_memory},
+        std::bind_front(&JobBridge::on_result, this));
 }
 
 void JobBridge::on_access_changed() {
@@ -47,6 +49,7 @@ std::uint64_t JobBridge::poll(std::uint64_t now_ms, std::uint64_t wall_ms) {
     follow_peers();
     const bool awaits_results = results_ && !results_->has_capacity();
     has_more = start_jobs() || has_more;
+    memory_.set_used(queue_.bytes());
     const std::uint64_t next_ms =
         std::min({next_timeout_ms_, dismiss_workers(), grace_.update(now_ms, has_workers(), group_),
                   failures_.poll(now_ms), results_ ? results_->poll(now_ms) : kNeverMs, group_.poll(now_ms)});

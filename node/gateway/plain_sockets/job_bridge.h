@@ -85,6 +85,7 @@ class JobBridge final : public Bridge {
     GroupSession group_;
     IdleGrace grace_;
     JobQueue queue_;
+    MemoryAccount memory_{entry_.output_memory};  // of that
     FailedJobs failures_;
     std::optional<JobResults> results_;
     std::map<PeerId, Worker> workers_;

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
+#include <memory>
 #include <span>
 #include <utility>
 
@@ -33,6 +34,13 @@ class OutgoingMessage {
     std::size_t size_bytes() const { return bytes_.size() - begin_of(0); }
     // The memory that the message needs while it is queued.
     std::size_t cost_bytes() const { return size_bytes() + kOverheadBytes + (frames_ - 1) / 2 * kOverheadBytes; }
+    // A copy that keeps `mark` alive until its frames have left.
+    OutgoingMessage with_mark(std::shared_ptr<const void> mark) const {
+        OutgoingMessage copy = *this;
+        copy.bytes_ = {std::make_shared<std::pair<SharedBytes, std::shared_ptr<const void>>>(bytes_, std::move(mark)),
+                       bytes_.view()};
+        return copy;
+    }
 
   private:
     using End = std::uint32_t;

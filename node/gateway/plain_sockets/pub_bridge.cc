@@ -12,7 +12,9 @@ namespace {
 constexpr std::size_t kLastValuesQueueBytes = 256U << 10;
 // A backlog is read only while its queue holds less, so that it needs the memory of one large message.
 constexpr std::size_t kBacklogQueueBytes = 2U << 20;
-constexpr std::uint64_t kFullQueueLookMs = 20;
+// The copies of a smaller message count for each queue.
+constexpr std::size_t kSharedMessageBytes = 16U << 10;
+constexpr std::uint64_t kFullQueueLookMs = 20, kLargeQueueLookMs = 100;
 
 }  // namespace
 
@@ -24,7 +26,9 @@ PubBridge::PubBridge(RequestChannel& channel, PeerSocket& socket, const ZmqEntry
                 {.topic = entry.topic,
                  .start = entry.sends_last_values ? StartAt::beginning : StartAt::end,
                  .filter = {entry.keys},
-                 .wants_repeated = entry.sends_last_values},
+                 .wants_repeated = entry.sends_last_values,
+                 .memory = entry.output_memory,
+                 .takes_turns = false},
                 [this](const TopicLayout& layout) { on_topic(layout); }) {
     if (entry.sends_last_values) last_values_.emplace(channel);
 }
@@ -46,7 +50,7 @@ std::uint64_t PubBridge::poll(std::uint64_t now_ms, std::uint64_t /*wall_ms*/) {
     if (has_fetched_topic && next_ms == kNeverMs) go_live();
     if (last_values_ && last_values_->is_live()) next_ms = std::min(next_ms, send_last_values(now_ms));
     if (!backlogs_.empty()) next_ms = std::min(next_ms, send_backlogs(now_ms));
-    return std::min(has_more ? now_ms : next_ms, consumer_.poll(now_ms));
+    return std::min({has_more ? now_ms : next_ms, account_queues(now_ms), consumer_.poll(now_ms)});
 }
 
 void PubBridge::start_over() {
@@ -108,23 +112,35 @@ std::size_t PubBridge::take(std::uint64_t now_ms, const ConsumedRecord& consumed
 
 void PubBridge::measure_queues() {
     queues_.clear();
+    limit_bytes_ = memory_.limit_bytes(kMaxQueuedBytes);
     queued_bytes_ = 0;
     for (const PeerId peer : socket_.peers()) {
         const std::size_t bytes = queues_.emplace_back(Queue{peer, socket_.queued_bytes(peer)}).bytes;
         queued_bytes_ += bytes;
         if (bytes == 0) pacing_since_ms_.reset();
     }
-    std::erase_if(displaced_, [this](PeerId peer) { return socket_.queued_bytes(peer) == 0; });
+    std::erase_if(shared_, [this](const SharedMessage& each) {
+        const auto queues = static_cast<std::size_t>(each.mark.use_count());
+        if (queues > 1) queued_bytes_ -= std::min(queued_bytes_, (queues - 1) * each.bytes);
+        return queues <= 1;
+    });
+}
+
+// A queue does not report that it has shrunk.
+std::uint64_t PubBridge::account_queues(std::uint64_t now_ms) {
+    memory_.set_used(queued_bytes_);
+    const bool is_counted = entry_.output_memory != nullptr && queued_bytes_ > MemoryAccount::kSmallBytes;
+    return is_counted ? now_ms + kLargeQueueLookMs : kNeverMs;
 }
 
 bool PubBridge::has_capacity(const Queue& queue) const {
-    return queue.bytes < kMinQueueBytes || queue.bytes + queued_bytes_ < kMaxQueuedBytes;
+    return queue.bytes < kMinQueueBytes || queue.bytes + queued_bytes_ < limit_bytes_;
 }
 
+// A subscriber with a backlog takes no new message, and so sets no pace.
 bool PubBridge::should_wait(std::uint64_t now_ms) {
-    if (queues_.empty() || std::ranges::any_of(queues_, [this](const Queue& each) { return has_capacity(each); })) {
-        return false;
-    }
+    const auto takes_it = [this](const Queue& each) { return has_capacity(each) && !backlogs_.contains(each.peer); };
+    if (queues_.size() <= backlogs_.size() || std::ranges::any_of(queues_, takes_it)) return false;
     if (!pacing_since_ms_) pacing_since_ms_ = now_ms;
     return now_ms < *pacing_since_ms_ + kMaxPacingMs;
 }
@@ -133,6 +149,8 @@ bool PubBridge::should_wait(std::uint64_t now_ms) {
 void PubBridge::publish(const OutgoingMessage& message, const RecordView& record, const RecordTicket* ticket) {
     std::size_t added_bytes = 0;
     bool is_deferred = false;
+    const bool is_shared = queues_.size() > 1 && message.size_bytes() >= kSharedMessageBytes;
+    const std::shared_ptr<const void> mark = is_shared ? std::make_shared<char>() : nullptr;
     for (Queue& queue : queues_) {
         if (last_values_ && !subscriptions_.wants_change(queue.peer, record, message)) continue;
         if (ticket != nullptr && defer(queue, *ticket, message)) {
@@ -140,11 +158,12 @@ void PubBridge::publish(const OutgoingMessage& message, const RecordView& record
         } else if (!has_capacity(queue)) {
             ++overflowed_messages_;
             if (last_values_) subscriptions_.on_missed(queue.peer, record, message);
-        } else if (socket_.send(queue.peer, message)) {
+        } else if (is_shared ? socket_.send(queue.peer, message.with_mark(mark)) : socket_.send(queue.peer, message)) {
             queue.bytes += message.cost_bytes();
-            added_bytes += message.cost_bytes();
+            added_bytes += message.cost_bytes() - (is_shared && added_bytes != 0 ? message.size_bytes() : 0);
         }
     }
+    if (is_shared) shared_.push_back({mark, message.size_bytes()});
     queued_bytes_ += added_bytes;
     if (added_bytes != 0 || is_deferred) ++published_records_;
 }
@@ -156,14 +175,6 @@ bool PubBridge::defer(const Queue& queue, const RecordTicket& ticket, const Outg
     auto backlog = backlogs_.find(queue.peer);
     if (backlog == backlogs_.end()) {
         if (has_capacity(queue)) return false;
-        if (backlogs_.size() == kMaxBacklogs) {
-            if (displaced_.contains(queue.peer)) return false;
-            const auto longest =
-                std::ranges::max_element(backlogs_, {}, [](const auto& each) { return each.second.records(); });
-            overflowed_messages_ += longest->second.records();
-            displaced_.insert(longest->first);
-            backlogs_.erase(longest);
-        }
         backlog = backlogs_.try_emplace(queue.peer, channel_, entry_).first;
     }
     backlog->second.add(ticket, message.cost_bytes());
@@ -195,6 +206,7 @@ std::uint64_t PubBridge::send_backlogs(std::uint64_t now_ms) {
             next = backlogs_.erase(next);
             continue;
         }
+        if (!has_room()) backlog.rest(now_ms);
         next_ms = std::min(next_ms, has_room() ? backlog.poll(now_ms) : now_ms + kFullQueueLookMs);
         ++next;
     }

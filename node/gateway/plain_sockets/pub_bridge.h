@@ -7,8 +7,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
-#include <set>
 #include <vector>
 
 #include "node/gateway/plain_sockets/bridge.h"
@@ -25,8 +25,6 @@ class PubBridge final : public Bridge {
     static constexpr std::size_t kMaxQueuedBytes = 16U << 20, kMinQueueBytes = 32U << 10;
     // How long the bridge waits for subscribers that never empty their queue.
     static constexpr std::uint64_t kMaxPacingMs = 2'000;
-    // Each needs the memory of a message. Beyond them, the longest is given up.
-    static constexpr std::size_t kMaxBacklogs = 8;
 
     PubBridge(RequestChannel& channel, PeerSocket& socket, const ZmqEntry& entry);
 
@@ -39,6 +37,11 @@ class PubBridge final : public Bridge {
     struct Queue {
         PeerId peer;
         std::size_t bytes;
+    };
+    // A large message is in memory once. Its mark has one use for each queue that has it.
+    struct SharedMessage {
+        std::weak_ptr<const void> mark;
+        std::size_t bytes = 0;
     };
     // It waits for a new lookup of the topic.
     struct HeldRecord {
@@ -53,6 +56,7 @@ class PubBridge final : public Bridge {
     // Returns the bytes of the record's message.
     std::size_t take(std::uint64_t now_ms, const ConsumedRecord& consumed, const std::optional<RecordOrigin>& origin);
     void measure_queues();
+    std::uint64_t account_queues(std::uint64_t now_ms);
     bool has_capacity(const Queue& queue) const;
     bool should_wait(std::uint64_t now_ms);
     // `ticket` is null for a message that the log does not have.
@@ -71,10 +75,11 @@ class PubBridge final : public Bridge {
     ConsumerSession consumer_;
     std::optional<HeldRecord> held_;
     std::vector<Queue> queues_;
+    std::vector<SharedMessage> shared_;
     std::map<PeerId, SubscriberBacklog> backlogs_;
-    std::set<PeerId> displaced_;  // their backlogs have made way, and their queues have not been empty since
     TopicId topic_;
-    std::size_t queued_bytes_ = 0;
+    std::size_t queued_bytes_ = 0, limit_bytes_ = kMaxQueuedBytes;
+    MemoryAccount memory_{entry_.output_memory};  // of the queues
     std::optional<std::uint64_t> pacing_since_ms_;
     std::uint64_t followed_rewinds_ = 0;
     std::uint64_t published_records_ = 0;

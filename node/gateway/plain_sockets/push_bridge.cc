@@ -10,8 +10,8 @@
 namespace sedge::gateway {
 
 PushBridge::PushBridge(RequestChannel& channel, PeerSocket& socket, GroupMembership::Options group, StartAt start,
-                       StallTimeouts timeouts)
-    : socket_(socket), timeouts_(timeouts), group_(channel, std::move(group), start) {}
+                       StallTimeouts timeouts, MemoryShare* memory)
+    : socket_(socket), timeouts_(timeouts), group_(channel, std::move(group), start, memory), memory_(memory) {}
 
 std::uint64_t PushBridge::poll(std::uint64_t now_ms, std::uint64_t /*wall_ms*/) {
     const bool has_more = subscriptions_ && subscriptions_->receive(socket_);
@@ -20,6 +20,7 @@ std::uint64_t PushBridge::poll(std::uint64_t now_ms, std::uint64_t /*wall_ms*/) 
     for (const Delivery& delivery : socket_.take_deliveries()) on_delivery(delivery, now_ms);
     const std::uint64_t idle_ms = grace_.update(now_ms, !receivers().empty(), group_);
     const std::uint64_t send_ms = send_available(now_ms) || has_more ? now_ms : kNeverMs;
+    memory_.set_used(undelivered_bytes_);
     return std::min({idle_ms, send_ms, reassign_stalled(now_ms), group_.poll(now_ms)});
 }
 
@@ -82,8 +83,9 @@ std::uint64_t PushBridge::reassignment_due_ms(const Window& stalled) const {
 
 // True if it stopped at the limit for one poll.
 bool PushBridge::send_available(std::uint64_t now_ms) {
+    const std::size_t limit_bytes = memory_.limit_bytes(kMaxUndeliveredBytes);
     for (std::size_t records = 0, bytes = 0; records < kMaxRecordsPerPoll && bytes < kMaxBytesPerPoll; ++records) {
-        const auto peer = choose_peer();
+        const auto peer = choose_peer(limit_bytes);
         auto parcel = peer ? take_parcel(now_ms) : std::nullopt;
         if (!peer || !parcel) return false;
         if (!subscriptions_) last_peer_ = *peer;
@@ -103,14 +105,14 @@ bool PushBridge::send_available(std::uint64_t now_ms) {
 }
 
 // The next peer in turn whose window has capacity. An empty window always has, so stalled peers block no others.
-std::optional<PeerId> PushBridge::choose_peer() {
+std::optional<PeerId> PushBridge::choose_peer(std::size_t limit_bytes) {
     const std::vector<PeerId>& peers = receivers();
     const auto first = static_cast<std::size_t>(std::ranges::upper_bound(peers, last_peer_) - peers.begin());
     for (std::size_t i = 0; i < peers.size(); ++i) {
         const PeerId peer = peers[(first + i) % peers.size()];
         const Window& window = windows_[peer];
         if (window.is_ending || window.is_reassigned) continue;
-        if (window.bytes == 0 || window.bytes + undelivered_bytes_ < kMaxUndeliveredBytes) return peer;
+        if (window.bytes == 0 || window.bytes + undelivered_bytes_ < limit_bytes) return peer;
         if (subscriptions_) break;
     }
     return std::nullopt;

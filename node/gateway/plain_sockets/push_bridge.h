@@ -30,7 +30,7 @@ class PushBridge final : public Bridge {
     static constexpr std::size_t kMaxUndeliveredBytes = 8U << 20;
 
     PushBridge(RequestChannel& channel, PeerSocket& socket, GroupMembership::Options group, StartAt start,
-               StallTimeouts timeouts = {});
+               StallTimeouts timeouts = {}, MemoryShare* memory = nullptr);
     // For a PUB socket. Its oldest subscriber gets every record, and applies its subscriptions
     // itself: they arrive one by one, so the node would skip the records of the later ones.
     void serve_one_subscriber() { subscriptions_.emplace(); }
@@ -61,12 +61,13 @@ class PushBridge final : public Bridge {
         return subscriptions_ ? subscriptions_->subscribers() : socket_.peers();
     }
     bool send_available(std::uint64_t now_ms);
-    std::optional<PeerId> choose_peer();
+    std::optional<PeerId> choose_peer(std::size_t limit_bytes);
     std::optional<Parcel> take_parcel(std::uint64_t now_ms);
 
     PeerSocket& socket_;
     const StallTimeouts timeouts_;
     GroupSession group_;
+    MemoryAccount memory_;  // of the windows
     std::map<PeerId, Window> windows_;
     std::size_t undelivered_bytes_ = 0;  // of all windows
     std::deque<Parcel> returned_;        // from peers that have left or stalled; these are sent first

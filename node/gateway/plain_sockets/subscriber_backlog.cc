@@ -5,10 +5,12 @@
 namespace sedge::gateway {
 
 SubscriberBacklog::SubscriberBacklog(RequestChannel& channel, const ZmqEntry& entry)
-    : consumer_(channel, {.topic = entry.topic, .max_buffered_bytes = 1U << 20, .filter = {entry.keys}},
-                [this](const TopicLayout&) {
-                    for (const auto& [partition, range] : ranges_) assign(partition, range);
-                }) {}
+    : consumer_(
+          channel,
+          {.topic = entry.topic, .max_buffered_bytes = 1U << 20, .filter = {entry.keys}, .memory = entry.output_memory},
+          [this](const TopicLayout&) {
+              for (const auto& [partition, range] : ranges_) assign(partition, range);
+          }) {}
 
 void SubscriberBacklog::add(const RecordTicket& ticket, std::size_t cost_bytes) {
     const auto [range, is_new] = ranges_.try_emplace(ticket.partition, Range{ticket.offset, {}});

@@ -28,6 +28,8 @@ class SubscriberBacklog {
     std::optional<OutgoingMessage> take();
     // Fetches. Returns when to call it again at the latest.
     std::uint64_t poll(std::uint64_t now_ms) { return consumer_.poll(now_ms); }
+    // In place of poll(), while the subscriber takes nothing.
+    void rest(std::uint64_t now_ms) { consumer_.make_way(now_ms); }
 
     bool empty() const { return ranges_.empty(); }
     bool is_too_long() const { return records_ > kMaxRecords && bytes_ > kMaxBytes; }

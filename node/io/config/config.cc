@@ -8,6 +8,8 @@
 #include <map>
 #include <sstream>
 
+#include "node/io/config/memory_plan.h"
+#include "schema/support/to_size.h"
 #include "node/io/config/config_file.h"
 #include "node/io/config/config_help.h"
 #include "node/io/config/config_options.h"
@@ -200,6 +202,19 @@ std::string describe(const ConfigConflict& conflict, const NodeConfig& config,
     return out + ": " + std::string(conflict.remedy);
 }
 
+// An option that is given keeps its value.
+void fit_budgets_to_memory(NodeConfig& config, const std::map<std::string_view, std::string>& origins) {
+    const MemoryPlan plan = MemoryPlan::of(config.max_memory);
+    const auto fit = [&](std::string_view key, std::size_t& bytes, std::uint64_t most) {
+        if (!origins.contains(key)) bytes = to_size(std::min<std::uint64_t>(bytes, most));
+    };
+    BrokerOptions& broker = config.broker;
+    fit("recent_bytes", broker.recent_bytes, plan.recent_bytes());
+    fit("max_unsynced_bytes", broker.max_unsynced_bytes, plan.unsynced_bytes());
+    fit("max_reply_bytes", broker.max_reply_bytes,
+        std::max<std::uint64_t>(plan.reply_bytes(), broker.max_reply_bytes_per_connection));
+}
+
 // Only for an invocation that starts a node, or asks whether one would start.
 // Node::open() checks the data directory itself, because its disk may come late.
 Status check_start(const Invocation& invocation, const std::map<std::string_view, std::string>& origins) {
@@ -267,6 +282,7 @@ Invocation read_invocation(const std::vector<std::string>& arguments, const Envi
         if (!values.empty()) origins[option.key] = values.front().origin;
     }
     if (is_probe) return invocation;
+    fit_budgets_to_memory(invocation.config, origins);
     if (const auto conflict = find_conflict(invocation.config))
         return usage_error(describe(*conflict, invocation.config, origins));
     if (auto status = load_tls(invocation.config, invocation.warnings); !status.ok())

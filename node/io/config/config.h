@@ -51,6 +51,7 @@ struct NodeConfig {
     bool busy_poll = true;
     std::size_t max_connections = 1024;
     std::optional<std::uint64_t> segment_bytes;  // default: by the size of the disk
+    std::optional<std::uint64_t> max_memory;     // default: see MemoryPlan
     std::size_t read_threads = 1;
     SocketSecurity security;
     std::vector<CurveKey> admin_keys;

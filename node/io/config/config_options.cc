@@ -7,6 +7,7 @@
 #include <limits>
 #include <utility>
 
+#include "node/io/config/memory_plan.h"
 #include "schema/topics/topic_config_names.h"
 #include "node/core/membership/gossip_message.h"
 #include "node/io/config/http_options.h"
@@ -24,6 +25,7 @@ namespace sedge::node {
 namespace {
 
 constexpr std::uint64_t kMiB = 1u << 20;
+constexpr std::uint64_t kMostBudgetBytes = 64ull << 30;
 // A node has four labels of its own, but reserving a fourth place would reject configurations that the first release
 // accepts. Cluster::set_own_label() leaves out the least important one when all four are set.
 constexpr std::size_t kReservedLabels = 3;
@@ -290,8 +292,18 @@ Status set_segment_bytes(NodeConfig& config, std::string_view value) {
     config.segment_bytes = *bytes;
     return {};
 }
-std::string show_segment_bytes(const NodeConfig& config) {
-    return config.segment_bytes ? in_quotes(format_size_bytes(*config.segment_bytes)) : "\"auto\"";
+
+Status set_max_memory(NodeConfig& config, std::string_view value) {
+    config.max_memory.reset();
+    if (folded_name(value) == "auto") return {};
+    const auto bytes = parse_bytes(value);
+    if (!bytes.ok()) return bytes.status();
+    config.max_memory = *bytes;
+    return check_range(value, *bytes, MemoryPlan::kLeastBytes, kMostBudgetBytes);
+}
+
+std::string show_size_or_auto(std::optional<std::uint64_t> bytes) {
+    return in_quotes(bytes ? format_size_bytes(*bytes) : "auto");
 }
 
 Status set_max_disk(NodeConfig& config, std::string_view value) {
@@ -322,7 +334,6 @@ using Kind = ConfigOption::Kind;
 using B = BrokerOptions;
 using M = MembershipOptions;
 using N = NodeConfig;
-constexpr std::uint64_t kMostBudgetBytes = 64ull << 30;
 
 const std::array kOptions{
     ConfigOption{"data", "--data", Kind::one, "DIR",
@@ -488,7 +499,7 @@ const std::array kOptions{
                  [](const N& c) { return in_quotes(c.broker.drops_oldest_when_full ? "drop-oldest" : "refuse"); }},
     ConfigOption{"segment_bytes", "--segment-bytes", Kind::one, "SIZE",
                  "the size of a journal segment (default: auto, a hundredth of the disk, 16MB to 256MB)",
-                 set_segment_bytes, show_segment_bytes},
+                 set_segment_bytes, [](const N& c) { return show_size_or_auto(c.segment_bytes); }},
     ConfigOption{"cut_off_bytes", "--cut-off-bytes", Kind::one, "SIZE",
                  "files with records that were cut off after a leader died; the oldest go. 0: none are kept",
                  set_budget_bytes<&B::cut_off_bytes, 0, kMostBudgetBytes>, show_budget_bytes<&B::cut_off_bytes>},
@@ -513,6 +524,9 @@ const std::array kOptions{
                  set_budget_bytes<&B::key_index_bytes, 4096, kMostBudgetBytes>, show_budget_bytes<&B::key_index_bytes>},
     ConfigOption{"read_threads", "--read-threads", Kind::one, "N", "threads that read old records from the disk",
                  set_number<&N::read_threads, 1, 16>, show_number<&N::read_threads>},
+    ConfigOption{"max_memory", "--max-memory", Kind::one, "SIZE",
+                 "memory for the messages of all clients (default: auto, half of the machine's, at most 512MB)",
+                 set_max_memory, [](const N& c) { return show_size_or_auto(c.max_memory); }},
     ConfigOption{"recent_bytes", "--recent-bytes", Kind::one, "SIZE", "newest records kept in memory for consumers",
                  set_budget_bytes<&B::recent_bytes, 0, kMostBudgetBytes>, show_budget_bytes<&B::recent_bytes>},
     ConfigOption{"max_unsynced_bytes", "--max-unsynced-bytes", Kind::one, "SIZE",

@@ -73,6 +73,7 @@ void HttpConnection::advance() {
         if (!piece_.empty()) charge_output(piece_.size(), after_charge(&HttpConnection::write_piece));
     }
     if (session_->wants_input()) read();
+    if (http_.memory().used_bytes() != 0) http_.count_memory();
     http_.check_drained();
 }
 

@@ -77,19 +77,21 @@ Status HttpListener::check_capacity(const StreamConnection& asking, std::string_
     return {ErrorCode::busy, formatted("the node serves {} API requests already; try again", requests)};
 }
 
-std::size_t HttpListener::buffered_bytes() const {
+void HttpListener::count_memory() {
     std::size_t bytes = 0;
     for (const auto& each : connections()) bytes += http_connection_of(each).buffered_bytes();
-    return bytes;
+    memory().set_used(bytes);
 }
 
 bool HttpListener::has_memory(const StreamConnection& asking) {
     // The response with a lone record may exceed the limit by itself. One such response passes at a time.
     const auto is_within_limit = [this] {
+        count_memory();
         std::size_t largest = 0;
         for (const auto& each : connections()) largest = std::max(largest, http_connection_of(each).buffered_bytes());
-        const std::size_t excused = largest - std::min(largest, http_limits::kMaxBufferedBytes / 2);
-        return buffered_bytes() - excused <= http_limits::kMaxBufferedBytes;
+        const std::size_t limit = std::min(http_limits::kMaxBufferedBytes, memory().limit_bytes());
+        const std::size_t excused = largest - std::min(largest, limit / 2);
+        return memory().used_bytes() - excused <= limit;
     };
     if (is_within_limit()) return true;
     memory_limit_.reached(now().monotonic_ms);

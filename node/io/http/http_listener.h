@@ -28,6 +28,8 @@ class HttpListener final : public ConnectionListener {
     Status check_capacity(const StreamConnection& asking, std::string_view user);
     // May close stalled connections other than `asking`.
     bool has_memory(const StreamConnection& asking);
+    // Tells the node's other ports what the connections hold.
+    void count_memory();
     void count_response(int status);
     void log_failed_handshake(const std::string& address, const std::string& cause);
 
@@ -35,7 +37,7 @@ class HttpListener final : public ConnectionListener {
     HttpListener(const ListenerSurroundings& surroundings, const SnapshotBoard& board);
     void on_attached(Broker& broker, const std::string& mesh_id) override;
     std::shared_ptr<StreamConnection> make_connection(std::uint64_t client, StreamSocket socket) override;
-    std::size_t buffered_bytes() const;
+    void on_connection_gone() override { count_memory(); }
 
     const gateway::HttpPolicy policy_;
     const SnapshotBoard& board_;

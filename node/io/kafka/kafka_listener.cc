@@ -96,14 +96,18 @@ void KafkaListener::on_drain() {
 // --- Memory ---
 
 void KafkaListener::on_buffered(KafkaMemory before, KafkaMemory now) {
-    memory_.buffered_bytes = memory_.buffered_bytes - before.buffered_bytes + now.buffered_bytes;
-    memory_.input_bytes = memory_.input_bytes - before.input_bytes + now.input_bytes;
-    report_.set_buffered_bytes(memory_.buffered_bytes);
+    held_.buffered_bytes = held_.buffered_bytes - before.buffered_bytes + now.buffered_bytes;
+    held_.input_bytes = held_.input_bytes - before.input_bytes + now.input_bytes;
+    memory().set_used(held_.buffered_bytes);
+    report_.set_buffered_bytes(held_.buffered_bytes);
 }
 
-bool KafkaListener::is_within_limit(gateway::kafka::MemoryUse use) const {
-    return memory_.buffered_bytes <= gateway::kafka_limits::kMaxBufferedBytes &&
-           (use == gateway::kafka::MemoryUse::work || memory_.input_bytes <= gateway::kafka_limits::kMaxInputBytes);
+// Requests that wait for memory must not take all of it. One may begin whenever nothing else is being served.
+bool KafkaListener::is_within_limit(gateway::kafka::MemoryUse use) {
+    const std::size_t limit = std::min(gateway::kafka_limits::kMaxBufferedBytes, memory().limit_bytes());
+    if (use == gateway::kafka::MemoryUse::input)
+        return held_.buffered_bytes <= limit && held_.input_bytes <= limit / 3 * 2;
+    return held_.buffered_bytes <= limit || held_.buffered_bytes - held_.input_bytes <= limit / 6;
 }
 
 bool KafkaListener::has_memory(const StreamConnection& asking, gateway::kafka::MemoryUse use) {

@@ -41,12 +41,12 @@ class KafkaListener final : public ConnectionListener {
     std::shared_ptr<StreamConnection> make_connection(std::uint64_t client, StreamSocket socket) override;
     void on_drain() override;
     std::string advertised_address() const;
-    bool is_within_limit(gateway::kafka::MemoryUse use) const;
+    bool is_within_limit(gateway::kafka::MemoryUse use);
 
     const std::string decoy_key_;
     gateway::kafka::KafkaPolicy policy_;
     KafkaReport report_;
-    KafkaMemory memory_;
+    KafkaMemory held_;
     std::uint64_t next_sweep_ms_ = 0;
     LimitLog memory_limit_{"kafka_memory", "large Kafka requests and responses wait; stalled connections are closed"};
 };

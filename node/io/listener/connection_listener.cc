@@ -38,13 +38,16 @@ std::shared_ptr<StreamConnection> ConnectionListener::find(std::uint64_t client)
 void ConnectionListener::on_closed(std::uint64_t client) {
     connections_.erase(client);
     connection_count_.store(connections_.size(), std::memory_order_relaxed);
+    on_connection_gone();
     check_drained();
 }
 
 void ConnectionListener::close_hoarding(const StreamConnection& asking) {
     const std::uint64_t now_ms = now().monotonic_ms;
     for (const auto& [client, connection] : Connections(connections_)) {
-        if (connection.get() != &asking) connection->close_if_hoarding(now_ms);
+        if (connection.get() == &asking) continue;
+        connection->close_if_hoarding(now_ms);
+        if (!connections_.contains(client)) memory().count_disconnect();
     }
 }
 

@@ -36,6 +36,7 @@ class ConnectionListener : public StreamListener {
     // Closes the connections, other than `asking`, that hold memory for a client which neither sends nor reads.
     void close_hoarding(const StreamConnection& asking);
     void on_drain() override;
+    virtual void on_connection_gone() {}
 
   private:
     void on_accepted(StreamSocket socket, std::string_view socket_name) override;

@@ -14,6 +14,7 @@
 #include "node/core/api/metric.h"
 #include "node/core/report/limit_table.h"
 #include "node/gateway/session/login_policy.h"
+#include "node/gateway/session/memory_pool.h"
 #include "node/io/config/config.h"
 #include "node/io/listener/authenticator.h"
 #include "node/io/net/listener.h"
@@ -32,6 +33,7 @@ struct ListenerSurroundings {
     NetworkThread& network;
     UserQuotas& quotas;
     PasswordChecker& passwords;  // must be stopped first
+    gateway::MemoryPool& memory;
 };
 
 class StreamListener {
@@ -64,6 +66,7 @@ class StreamListener {
     const ListenerSurroundings& surroundings() const { return surroundings_; }
     ThreadedPort& port() { return port_; }
     Authenticator& logins() { return logins_; }
+    gateway::MemoryShare& memory() { return memory_; }
     Now now() { return clock_.now(); }
     gateway::LoginRules login_rules(bool allows_plaintext) const;
     // For a connection that ends.
@@ -106,6 +109,7 @@ class StreamListener {
     ThreadedPort::Hooks port_hooks();
 
     const ListenerSurroundings surroundings_;
+    gateway::MemoryShare memory_{surroundings_.memory};
     std::unique_ptr<NetworkThread> thread_;
     WallClock clock_{true};
     ThreadedPort port_;

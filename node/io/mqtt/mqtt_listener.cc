@@ -98,8 +98,9 @@ void MqttListener::start() {
                                                                        std::move(websocket), max_sockets_, files_});
     timer_ = std::make_unique<asio::steady_timer>(thread().context());
     MqttEnvironment& environment = *this;
-    engine_ =
-        std::make_unique<gateway::mqtt::MqttBroker>(channel_, environment, engine_options_of(config, around.node_name));
+    gateway::mqtt::MqttOptions options = engine_options_of(config, around.node_name);
+    options.memory = &memory();
+    engine_ = std::make_unique<gateway::mqtt::MqttBroker>(channel_, environment, std::move(options));
     schedule_turn();
     start_accepting();
 }

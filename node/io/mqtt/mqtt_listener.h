@@ -55,7 +55,9 @@ class MqttListener final : public StreamListener, private gateway::mqtt::MqttEnv
     gateway::mqtt::MqttTime now() override;
     void authenticate(Number number, std::optional<std::string_view> user,
                       std::optional<std::string_view> password) override;
-    void send(Number number, Buffer packets) override { sockets_->send(number, std::move(packets)); }
+    void send(Number number, Buffer packets, SharedBytes payload) override {
+        sockets_->send(number, std::move(packets), std::move(payload));
+    }
     void set_reading(Number number, bool is_reading) override { sockets_->set_reading(number, is_reading); }
     void close(Number number) override;
     void on_problem(gateway::mqtt::MqttProblem problem, Number number, std::string_view detail) override;
@@ -64,6 +66,7 @@ class MqttListener final : public StreamListener, private gateway::mqtt::MqttEnv
     void on_bytes(Number number, ByteView bytes) override { engine_->on_bytes(number, bytes); }
     void on_sent(Number number, std::size_t bytes) override;
     void on_closed(Number number) override;
+    bool is_input_short() const override { return engine_->is_input_short(); }
     void on_failed_handshake() override { count_failed_handshake(); }
     void schedule_turn() override;
 

@@ -17,6 +17,7 @@ namespace {
 constexpr std::size_t kMaxLoggedDetailBytes = 512;
 // For how long health tells of each.
 constexpr std::uint64_t kUnstoredToldMs = 10'000, kMqttGapToldMs = 3'600'000;
+constexpr std::uint64_t kAwaitedMemoryToldMs = 10'000;
 constexpr std::uint64_t kMqttStalledMs = 20'000;  // longer than any wait that ends by itself
 
 }  // namespace
@@ -53,6 +54,7 @@ void MqttReport::set_counters(const gateway::mqtt::MqttCounters& counters, std::
     const std::lock_guard lock(mutex_);
     if (counters.unstored_messages != counters_.unstored_messages) last_unstored_ms_ = coarse_monotonic_ms();
     if (counters.gaps != counters_.gaps && losses_.empty()) last_gap_ms_ = coarse_monotonic_ms();
+    if (counters_.awaiting_memory == 0) awaiting_memory_since_ms_ = coarse_monotonic_ms();
     counters_ = counters;
     sockets_ = sockets;
     logged_in_ = logged_in;
@@ -117,6 +119,11 @@ void MqttReport::add_problems(const std::string& node, std::vector<HealthProblem
                             "the MQTT client '" + printable(excerpt(counters_.slow_client)) +
                                 "' takes its messages more slowly than they arrive, and they wait in the log. Let it "
                                 "acknowledge sooner, or divide its work with a shared subscription"});
+    } else if (counters_.awaiting_memory != 0 && now_ms >= awaiting_memory_since_ms_ + kAwaitedMemoryToldMs) {
+        problems.push_back({HealthKind("mqtt_falling_behind"), node,
+                            "large MQTT messages take turns for the node's memory, and " +
+                                std::to_string(counters_.awaiting_memory) +
+                                " clients wait. To serve more at once, raise --max-memory"});
     }
     if (last_gap_ms_ && now_ms < *last_gap_ms_ + kMqttGapToldMs) {
         problems.push_back({HealthKind("mqtt_skipping"), node,

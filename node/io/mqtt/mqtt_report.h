@@ -62,6 +62,7 @@ class MqttReport {
     std::vector<LossReport> losses_;
     std::size_t sockets_ = 0;
     std::size_t logged_in_ = 0;
+    std::uint64_t awaiting_memory_since_ms_ = 0;
 };
 
 }  // namespace sedge::node

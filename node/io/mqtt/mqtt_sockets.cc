@@ -12,7 +12,7 @@
 namespace sedge::node {
 namespace {
 
-// A client that has not logged in, or that has a quota, is read in small pieces.
+// A client that has not logged in, or that has a quota, is read in small pieces. So are all while memory is short.
 constexpr std::size_t kMqttReadBytes = 64U << 10, kSmallMqttReadBytes = 4U << 10;
 // Bounds the kernel's memory for a subscriber that does not read.
 constexpr int kMaxUnsentKernelBytes = 128 << 10;
@@ -129,7 +129,8 @@ void MqttSockets::read(Number number, Connection& connection) {
     if (!connection.takes_input() || connection.is_input_over) return;
     MqttQuota* const quota = connection.quota.get();
     const bool is_limited = quota != nullptr && quota->limits_input();
-    const std::size_t size = connection.is_logged_in && !is_limited ? kMqttReadBytes : kSmallMqttReadBytes;
+    const bool is_small = !connection.is_logged_in || is_limited || owner_.is_input_short();
+    const std::size_t size = is_small ? kSmallMqttReadBytes : kMqttReadBytes;
     const auto input = connection.stream.read(MutableBytes(scratch_).first(size), around_.websocket, around_.tls);
     if (input.refusal) around_.report.on_refusal(*input.refusal, connection.stream.address(), input.detail);
     if (input.refusal == MqttRefusal::tls_handshake) owner_.on_failed_handshake();
@@ -158,10 +159,10 @@ void MqttSockets::set_reading(Number number, bool is_reading) {
 
 // --- Writing ---
 
-void MqttSockets::send(Number number, Buffer packets) {
+void MqttSockets::send(Number number, Buffer packets, SharedBytes payload) {
     Connection* const connection = find(number);
     if (connection == nullptr || connection->stage != Stage::open || connection->stream.is_in_handshake()) return;
-    connection->stream.send(std::move(packets));
+    connection->stream.send(std::move(packets), std::move(payload));
     mark_changed(number, *connection);
 }
 

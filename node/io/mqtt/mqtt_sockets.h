@@ -39,6 +39,7 @@ class MqttSockets {
         // The last call for a connection, unless the owner has closed it.
         virtual void on_closed(Number number) = 0;
         virtual void on_failed_handshake() = 0;
+        virtual bool is_input_short() const = 0;
         // Asks for a call of flush().
         virtual void schedule_turn() = 0;
 
@@ -64,7 +65,7 @@ class MqttSockets {
     void accept(StreamSocket socket, bool is_websocket);
 
     // These do not call the owner, and take effect in flush(). They ignore a connection that has ended.
-    void send(Number number, Buffer packets);
+    void send(Number number, Buffer packets, SharedBytes payload = {});
     void set_reading(Number number, bool is_reading);
     void close(Number number);
     void on_logged_in(Number number, const UserThrottles& throttles);

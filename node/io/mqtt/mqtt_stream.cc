@@ -60,34 +60,53 @@ MqttStream::Input MqttStream::read_frames(MutableBytes bytes) {
     return {frames.data, true, MqttRefusal::websocket, std::string(frames.problem)};
 }
 
-void MqttStream::send(Buffer packets) {
-    unreported_bytes_ += packets.size();
-    if (websocket_) return append_frame(output_, Opcode::binary, packets);
+void MqttStream::send(Buffer packets, SharedBytes payload) {
+    unreported_bytes_ += packets.size() + payload.size();
+    if (websocket_) append_frame_header(output_, Opcode::binary, packets.size() + payload.size());
     if (output_.empty()) {
         output_ = std::move(packets);
     } else {
         output_.insert(output_.end(), packets.begin(), packets.end());
     }
+    if (payload.empty()) return;
+    const std::size_t own_bytes = output_.size() - written_bytes_;
+    earlier_bytes_ += own_bytes + payload.size();
+    earlier_.push_back(SharedBytes::take(std::exchange(output_, {})).part(std::exchange(written_bytes_, 0), own_bytes));
+    earlier_.push_back(std::move(payload));
 }
 
 void MqttStream::send_close() {
     if (websocket_ && websocket_->is_open) append_close_frame(output_, websocket_->close_code);
 }
 
-std::size_t MqttStream::write(std::size_t max_bytes) {
-    const std::size_t wanted = std::min(max_bytes, unsent_bytes());
+std::size_t MqttStream::write_some(ByteView bytes) {
     std::size_t written = 0;
-    while (written < wanted) {
-        const auto transfer = socket_.write(ByteView(output_).subspan(written_bytes_ + written, wanted - written));
-        written = transfer.has_ended ? wanted : written + transfer.bytes;
+    while (written < bytes.size()) {
+        const auto transfer = socket_.write(bytes.subspan(written));
+        written = transfer.has_ended ? bytes.size() : written + transfer.bytes;
         if (transfer.bytes == 0) break;
     }
+    return written;
+}
+
+std::size_t MqttStream::write(std::size_t max_bytes) {
+    std::size_t total = 0;
+    for (; !earlier_.empty(); earlier_.erase(earlier_.begin())) {
+        SharedBytes& piece = earlier_.front();
+        const std::size_t written = write_some(piece.view().first(std::min(max_bytes - total, piece.size())));
+        piece = piece.part(written, piece.size() - written);
+        earlier_bytes_ -= written;
+        total += written;
+        if (!piece.empty()) return total;
+    }
+    const std::size_t wanted = std::min(max_bytes - total, unsent_bytes());
+    const std::size_t written = write_some(ByteView(output_).subspan(written_bytes_, wanted));
     written_bytes_ += written;
     if (written_bytes_ >= unsent_bytes()) {
         output_ = Buffer(output_.begin() + static_cast<std::ptrdiff_t>(written_bytes_), output_.end());
         written_bytes_ = 0;
     }
-    return written;
+    return total + written;
 }
 
 // The unsent bytes include WebSocket's frame headers, so the count lags by those until all is written.

@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "node/gateway/mqtt/codec/websocket_frames.h"
 #include "node/io/mqtt/websocket_upgrade.h"
@@ -43,11 +44,12 @@ class MqttStream {
     // The bytes lie in `scratch`.
     Input read(MutableBytes scratch, const WebSocketPolicy& policy, const CurrentTls& tls);
 
-    void send(Buffer packets);
+    // See MqttEnvironment::send().
+    void send(Buffer packets, SharedBytes payload = {});
     // Writes at most so many bytes, and returns their number. If the socket fails, the output counts as written, so
     // that the client's last packets can still be read.
     std::size_t write(std::size_t max_bytes);
-    std::size_t unsent_bytes() const { return output_.size() - written_bytes_; }
+    std::size_t unsent_bytes() const { return earlier_bytes_ + output_.size() - written_bytes_; }
     // How many bytes of send() have been written since the last call.
     std::size_t take_sent_bytes();
     // Appends what ends the stream in good order. Nothing may be sent afterwards.
@@ -67,9 +69,12 @@ class MqttStream {
 
     Input read_upgrade(ByteView bytes, const WebSocketPolicy& policy, const CurrentTls& tls);
     Input read_frames(MutableBytes bytes);
+    std::size_t write_some(ByteView bytes);
 
     PolledStream socket_;
     std::unique_ptr<WebSocket> websocket_;
+    std::vector<SharedBytes> earlier_;  // unsent, before output_
+    std::size_t earlier_bytes_ = 0;
     Buffer output_;
     std::size_t written_bytes_ = 0;     // of output_
     std::size_t unreported_bytes_ = 0;  // of send()

@@ -2,6 +2,7 @@
 
 #include <malloc.h>
 
+#include <algorithm>
 #include <mutex>
 
 namespace sedge::node {
@@ -11,14 +12,16 @@ namespace {
 constexpr int kMmapThresholdBytes = 16 << 20, kMmapThresholdAtStartBytes = 512 << 10, kMmapThresholdOnWishBytes = 128 << 10;
 constexpr int kTrimThresholdBytes = 16 << 20;
 constexpr int kArenas = 2;
+constexpr std::uint64_t kKeptPart = 32;
 
 std::mutex wishes_mutex;
 int wishes_for_mapping = 0;  // how many LargeBlocksMapped there are
+int most_kept_bytes = kMmapThresholdBytes;
 bool is_tuned = false;
 
 // Requires the mutex.
 void set_mmap_threshold() {
-    if (is_tuned) ::mallopt(M_MMAP_THRESHOLD, wishes_for_mapping > 0 ? kMmapThresholdOnWishBytes : kMmapThresholdBytes);
+    if (is_tuned) ::mallopt(M_MMAP_THRESHOLD, wishes_for_mapping > 0 ? kMmapThresholdOnWishBytes : most_kept_bytes);
 }
 
 }  // namespace
@@ -31,8 +34,10 @@ void tune_allocator() {
     ::mallopt(M_ARENA_MAX, kArenas);
 }
 
-void keep_large_blocks() {
+void keep_large_blocks(std::uint64_t max_memory) {
     const std::lock_guard lock(wishes_mutex);
+    most_kept_bytes = static_cast<int>(std::min<std::uint64_t>(max_memory / kKeptPart, kMmapThresholdBytes));
+    if (is_tuned) ::mallopt(M_TRIM_THRESHOLD, most_kept_bytes);
     set_mmap_threshold();
 }
 

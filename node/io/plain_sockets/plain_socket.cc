@@ -24,7 +24,7 @@ constexpr std::size_t kMessagesBetweenDispatches = 128;
 // libzmq reports no event when it has no descriptor for a connection.
 constexpr std::uint64_t kPlainAttachTimeoutMs = 10'000;
 constexpr std::uint64_t kPlainSweepIntervalMs = 500;
-constexpr std::uint64_t kSilenceCheckMs = 5'000;
+constexpr std::uint64_t kSilenceCheckMs = 5'000, kHoardingCheckMs = 1'000;
 // Peers that libzmq has dropped, and whose messages wait. The gate no longer counts those.
 constexpr std::ptrdiff_t kMaxGonePeers = 4;
 // A socket that never reconnects discards the messages of a connection that has ended.
@@ -50,7 +50,8 @@ GateOptions plain_gate_options(const gateway::ZmqEntry& entry, const EntrySecuri
         // A message that no topic can hold is received too, for an answer and for the messages around it.
         gate.limits.frame_bytes = std::max(limits::kMaxMessageBytes, 2 * entry.max_message_bytes);
         gate.limits.message_cost = message_cost(gate.limits.frame_bytes, gateway::kMaxZmqFrames);
-        if (entry.is_input()) gate.limits.turn_cost = gate.limits.frame_bytes / 2;
+        if (entry.is_input()) gate.limits.turn_cost = entry.max_message_bytes;
+        gate.limits.memory = entry.input_memory;
         gate.limits.queued_cost = kMaxPlainQueuedCost;
         gate.limits.unfinished_cost = 2 * gate.limits.message_cost;
         return gate;
@@ -97,8 +98,19 @@ std::uint64_t PlainSocket::poll(std::uint64_t now_ms) {
     }
     if (now_ms >= next_sweep_ms_) next_sweep_ms_ = sweep();
     if (now_ms >= next_silence_check_ms_ && !established_.empty()) find_silent_peers();
+    if (now_ms >= next_hoarding_check_ms_) cut_off_hoarding_peers();
     if (now_ms >= next_quiet_ms_) next_quiet_ms_ = end_stale_messages();
     return std::min({source_->poll(now_ms), next_sweep_ms_, next_quiet_ms_});
+}
+
+// Only a subscriber without a group. Any other peer would lose the committed records in its kernel's buffer.
+void PlainSocket::cut_off_hoarding_peers() {
+    next_hoarding_check_ms_ = now_ms_ + kHoardingCheckMs;
+    const bool is_awaited = entry_.output_memory != nullptr && !entry_.output_memory->line().empty();
+    if (!is_awaited || entry_.socket != gateway::SocketKind::pub || entry_.has_group()) return;
+    for (const gateway::PeerId peer : established_) {
+        if (queued_bytes(peer) > gateway::MemoryAccount::kSmallBytes) gate_.cut_off_if_not_reading(peer);
+    }
 }
 
 void PlainSocket::attach(const GateMailbox::Arrival& arrival) {

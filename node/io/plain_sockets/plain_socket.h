@@ -95,6 +95,7 @@ class PlainSocket final : public gateway::PeerSocket {
     void detach(ConnectionNumber number);
     void mark_readable(ConnectionNumber number);
     void find_silent_peers();
+    void cut_off_hoarding_peers();
     std::uint64_t sweep();
     std::uint64_t end_stale_messages();
 
@@ -111,7 +112,7 @@ class PlainSocket final : public gateway::PeerSocket {
     std::vector<zmq::message_t> frames_;  // of the last message
     std::vector<ByteView> frame_views_;
     std::size_t received_since_dispatch_ = 0;
-    std::uint64_t now_ms_ = 0, next_silence_check_ms_ = 0, discarded_ = 0;
+    std::uint64_t now_ms_ = 0, next_silence_check_ms_ = 0, next_hoarding_check_ms_ = 0, discarded_ = 0;
     std::uint64_t next_sweep_ms_ = gateway::kNeverMs;
     std::uint64_t first_poll_ms_ = gateway::kNeverMs, next_quiet_ms_ = gateway::kNeverMs;
     bool has_news_ = false;

@@ -59,6 +59,8 @@ Status ZmqPlainPort::add(gateway::ZmqEntry config, ZmqDefinition definition, std
     const auto security = entry_security(config, options_.config.security);
     if (!security.ok()) return security.status();
     config.max_message_bytes = to_size(options_.max_message_bytes);
+    config.input_memory = options_.input_memory;
+    config.output_memory = options_.output_memory;
     try {
         auto entry = std::make_unique<OpenEntry>(PlainSocket::Shared{network_, context_, poller_, options_.files},
                                                  std::move(config), *security, std::move(definition), term);

@@ -22,6 +22,9 @@ struct ZmqPlainOptions {
     SharedFiles files;
     std::uint64_t max_message_bytes = 0;  // that this node can hold
     UserQuotas* quotas = nullptr;         // for the peers that are users; must outlive the port
+    // See ZmqEntry. They must outlive the network thread.
+    gateway::MemoryShare* input_memory = nullptr;
+    gateway::MemoryShare* output_memory = nullptr;
 };
 
 class ZmqPlainPort final : public ClientPort {

@@ -25,6 +25,8 @@ GatedSocketOptions router_options(const ClientListenerOptions& options) {
     GatedSocketOptions socket;
     socket.gate.max_connections = options.max_connections;
     socket.gate.limits.message_cost = message_cost(kMostRequestBytes, limits::kMaxFramesPerMessage);
+    socket.gate.limits.unfinished_cost = options.max_unfinished_bytes;
+    socket.gate.limits.turnless_cost = socket.gate.limits.turn_cost = options.max_unfinished_bytes / 4;
     socket.gate.credits_heartbeats = true;
     socket.gate.answers_held_peers = true;
     socket.gate.takes_lent_frames = true;

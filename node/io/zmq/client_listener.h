@@ -23,6 +23,7 @@ struct ClientListenerOptions {
     std::string ipc_path;          // a unix socket beside the TCP port; empty: none
     std::size_t max_connections = 1024;
     ReplyLedger::Limits replies;
+    std::uint64_t max_unfinished_bytes = ReceiveBudget::Limits{}.unfinished_cost;  // of requests that are arriving
     // Three round trips of a slow line whose queue is full. A full port evicts stalled handshakes much sooner.
     int handshake_timeout_ms = 30'000;
     int linger_ms = 2'000;  // at the end, for responses that are still queued

@@ -11,11 +11,11 @@ from pathlib import Path
 from end_cleanly import end_cleanly
 from harness import Keys, Nodes
 
-from . import churned, compacted, distant, enrolled, failover, fleet, growth, refill, scaled, secured, semantics, shipped
+from . import churned, compacted, crowded, distant, enrolled, failover, fleet, growth, refill, scaled, secured, semantics, shipped
 from .site import year
 
 WORK = {**failover.WORK, **secured.WORK, **refill.WORK, **growth.WORK, **scaled.WORK, **distant.WORK, **churned.WORK,
-        **compacted.WORK, **semantics.WORK, **shipped.WORK, **enrolled.WORK, **fleet.WORK, **year.WORK}
+        **compacted.WORK, **semantics.WORK, **shipped.WORK, **enrolled.WORK, **fleet.WORK, **crowded.WORK, **year.WORK}
 
 
 def parse_size(text):

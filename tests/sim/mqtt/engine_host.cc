@@ -58,9 +58,10 @@ void MqttSocket::close() {
     is_open_ = false;
 }
 
-void MqttSocket::deliver(Buffer bytes) {
+void MqttSocket::deliver(Buffer bytes, SharedBytes payload) {
+    bytes.append_range(payload.view());
     time_.fingerprint.add(bytes);
-    travel(down_busy_us_, [this, sent = std::move(bytes)]() mutable {
+    travel(down_busy_us_, [this, sent = std::pair(std::move(bytes), std::move(payload))]() mutable {
         unread_.push_back(std::move(sent));
         read();
     });
@@ -68,6 +69,7 @@ void MqttSocket::deliver(Buffer bytes) {
 
 void MqttSocket::deliver_close() {
     travel(down_busy_us_, [this] {
+        for (auto& [bytes, payload] : unread_) payload = {};
         if (std::exchange(is_open_, false)) on_closed();
     });
 }
@@ -79,7 +81,7 @@ void MqttSocket::set_reading(bool is_reading) {
 
 void MqttSocket::read() {
     for (; is_reading_ && !unread_.empty(); unread_.pop_front()) {
-        ByteView input = unread_.front();
+        ByteView input = unread_.front().first;
         if (const auto host = host_.lock()) {
             host->post(
                 [number = number_, size = input.size()](mq::MqttBroker& broker) { broker.on_sent(number, size); });
@@ -187,8 +189,8 @@ EngineHost::Connection& EngineHost::connection_of(mq::ConnectionNumber connectio
     return found->second;
 }
 
-void EngineHost::send(mq::ConnectionNumber connection, Buffer packets) {
-    connection_of(connection).socket->deliver(std::move(packets));
+void EngineHost::send(mq::ConnectionNumber connection, Buffer packets, SharedBytes payload) {
+    connection_of(connection).socket->deliver(std::move(packets), std::move(payload));
 }
 
 void EngineHost::set_reading(mq::ConnectionNumber connection, bool is_reading) {

@@ -46,7 +46,7 @@ class MqttSocket : public std::enable_shared_from_this<MqttSocket> {
     bool is_open() const { return is_open_; }
 
     // For the host.
-    void deliver(Buffer bytes);
+    void deliver(Buffer bytes, SharedBytes payload);
     void deliver_close();
 
   private:
@@ -59,7 +59,7 @@ class MqttSocket : public std::enable_shared_from_this<MqttSocket> {
     const mq::Version version_;
     const std::uint64_t latency_us_;
     mq::PacketDecoder decoder_;
-    std::deque<Buffer> unread_;
+    std::deque<std::pair<Buffer, SharedBytes>> unread_;  // the payload stays in use until it is read
     std::uint64_t up_busy_us_ = 0, down_busy_us_ = 0;
     bool is_open_ = true, is_dead_ = false, is_reading_ = true;
 };
@@ -122,7 +122,7 @@ class EngineHost final : public std::enable_shared_from_this<EngineHost>, privat
     mq::MqttTime now() override;
     void authenticate(mq::ConnectionNumber connection, std::optional<std::string_view> user,
                       std::optional<std::string_view> password) override;
-    void send(mq::ConnectionNumber connection, Buffer packets) override;
+    void send(mq::ConnectionNumber connection, Buffer packets, SharedBytes payload) override;
     void set_reading(mq::ConnectionNumber connection, bool is_reading) override;
     void close(mq::ConnectionNumber connection) override;
     void on_problem(mq::MqttProblem problem, mq::ConnectionNumber connection, std::string_view detail) override;

@@ -83,18 +83,20 @@ TEST_CASE("many subscribers that never read cost one that pauses no message", "[
     BridgedMesh world(1);
     world.create_topic(1);
     auto& pub = world.add(SocketKind::pub);
-    for (std::size_t i = 0; i < PubBridge::kMaxBacklogs + 4; ++i) pub.socket.connect();
+    for (std::size_t i = 0; i < 100; ++i) pub.socket.connect();
     const PeerId reader = pub.socket.connect(), fast = pub.socket.connect();
     world.pass(50);
+    std::size_t fast_messages = 0;
     for (int burst = 0; burst < 3; ++burst) {
         for (int i = 0; i < 6; ++i) {
             world.produce("k", std::string(512U << 10, 'x'));
             world.pass(10);
-            pub.socket.take(fast);
-            if (burst == 0) pub.socket.take(reader);
+            fast_messages += pub.socket.take(fast).size();
         }
-        CHECK(take_values(world, pub, reader).size() == (burst == 0 ? 0U : 6U));
+        CHECK(take_values(world, pub, reader).size() == 6);
     }
+    CHECK(fast_messages + take_values(world, pub, fast).size() == 18);
+    CHECK(pub.bridge->status().overflowed.count == 0);
 }
 
 TEST_CASE("PUB reads more partitions than may wait at a node", "[output_bridges]") {

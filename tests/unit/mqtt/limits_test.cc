@@ -83,19 +83,6 @@ TEST_CASE("the first message after a raised batch limit is stored", "[limits]") 
     }
 }
 
-TEST_CASE("incomplete packets share one budget", "[limits]") {
-    MqttWorld world(3, 1);
-    Buffer packet;
-    mq::encode(packet, mq::Version::v5, mq::Publish{"a", Buffer(1'000'000)});
-    packet.pop_back();
-    std::list<ScriptedClient> clients;
-    for (int count = 0; count < 40; ++count) clients.emplace_back(world, clean_connect("")).socket->send_bytes(packet);
-    ScriptedClient small(world, clean_connect("small"));
-    CHECK(small.publish("a", "b") == Reason::success);
-    CHECK(counters_of(world).buffered_bytes <= mq::kMaxTotalInputBytes);
-    CHECK(std::ranges::count(clients, std::optional(Reason::quota_exceeded), &ScriptedClient::closed_for) == 7);
-}
-
 TEST_CASE("sessions, subscriptions and retained messages have limits", "[limits]") {
     MqttWorld world(4, 1, {.max_packet_bytes = 4096, .max_sessions = 2, .max_retained_bytes = 3'000});
     ScriptedClient first(world, clean_connect("1")), second(world, clean_connect("2"));
@@ -174,40 +161,16 @@ TEST_CASE("a long search of the retained messages lets other clients pass", "[li
     for (std::size_t each = 0; each < 3 * mq::kRetainedScanStep; ++each) {
         other.socket->send(mq::Publish{"a/" + std::to_string(each), as_bytes("x"), kQos0, true});
     }
-    other.publish("z/wanted", "found", kQos1, true);
+    other.publish("z/1/wanted", "found", kQos1, true);
     Texts filters(100);
     mq::Subscribe packet{1, {}};
     for (std::string& each : filters)
-        packet.entries.push_back({each = "+/none" + std::to_string(packet.entries.size())});
-    packet.entries.push_back({"+/wanted"});
+        packet.entries.push_back({each = "+/+/none" + std::to_string(packet.entries.size())});
+    packet.entries.push_back({"+/+/wanted"});
     REQUIRE(searcher.request(packet, 1) == Reason::success);
     CHECK(other.publish("live", "x") == Reason::success);
     CHECK(searcher.messages.empty());
     CHECK(searcher.take(1) == Texts{"found"});
-}
-
-TEST_CASE("slow subscribers leave capacity for the others", "[limits]") {
-    MqttWorld world(4, 1);  // this seed gives the node segments that hold a large message
-    ScriptedClient quick(world, clean_connect("q"));
-    quick.subscribe({"small"});
-    std::list<ScriptedClient> slow;
-    const auto add_slow = [&](int count, std::string_view filter) {
-        for (; count > 0; --count) {
-            slow.emplace_back(world, clean_connect("")).subscribe({filter});
-            slow.back().socket->set_reading(false);
-        }
-    };
-    const auto evicted = [&] { return world.around.problems[mq::MqttProblem::limit]; };
-    add_slow(150, "medium");
-    for (int count = 0; count < 6; ++count) quick.publish("medium", std::string(50'000, 'x'));
-    quick.publish("small", "1");
-    CHECK(quick.take(1) == Texts{"1"});
-    CHECK(evicted() == 0);
-    add_slow(20, "large");
-    REQUIRE(quick.publish("large", std::string(1'000'000, 'x')) == Reason::success);
-    quick.publish("small", "2");
-    CHECK(quick.take(1) == Texts{"2"});
-    CHECK((evicted() > 0 && evicted() <= 20));
 }
 
 TEST_CASE("large wills and unreleased packet ids have limits", "[limits]") {

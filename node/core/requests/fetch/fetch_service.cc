@@ -384,7 +384,8 @@ bool FetchService::start(PendingFetch& fetch) {
     // A read returns at least one batch, which in some topics is larger than any read.
     const std::size_t batch_bytes =
         std::max<std::size_t>(catalogue_.find(fetch.partition.topic)->description.config.batch_bytes(),
-                              std::min<std::size_t>(partition->largest.bytes, 2 * limits::kMaxBatchBytes));
+                              std::min<std::size_t>(std::max(partition->largest.bytes, partition->largest.seen_bytes),
+                                                    2 * limits::kMaxBatchBytes));
     const std::size_t reserved_bytes = batch_bytes > kMaxDiskReadBytes ? batch_bytes : max_bytes;
     responder_.accounts().on_sent(fetch.from, reserved_bytes);
     running_.emplace(read_id, RunningRead{std::move(fetch), reserved_bytes});
@@ -431,6 +432,8 @@ void FetchService::finish(Now now, PendingFetch fetch, ReadResult& result) {
     }
     if (result.outcome == ReadResult::Outcome::failed || result.batches.empty())
         return reject(fetch, disk_read_failed());
+    if (const auto first = read_batch_header(result.batches.front().view()); first.ok())
+        partition->largest.on_seen(first->size_bytes);
     if (respond(fetch, *partition, presenter_.present(now, fetch, *partition, std::move(result.batches)))) return;
     const bool may_wait = fetch.last_deadline_ms > now.monotonic_ms && !lifecycle_.is_shutting_down();
     serve(std::move(fetch), may_wait);

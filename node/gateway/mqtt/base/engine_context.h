@@ -13,6 +13,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "node/gateway/mqtt/base/memory_accounts.h"
 #include "node/gateway/mqtt/base/message_ages.h"
 #include "node/gateway/mqtt/mqtt_environment.h"
 #include "node/gateway/session/request_channel.h"
@@ -78,15 +79,6 @@ class TaskQueue {
     std::vector<TaskNumber> yielded_;
     TaskNumber last_number_ = 0;
     std::uint64_t runs_ = 0;
-};
-
-struct MemoryAccounts {
-    std::size_t input_bytes = 0;
-    std::size_t unsent_bytes = 0;
-    std::size_t queued_bytes = 0;
-    std::size_t subscriptions = 0, subscription_bytes = 0;
-    std::size_t will_bytes = 0;
-    Holdings subscription_bytes_by_user{}, will_bytes_by_user{};
 };
 
 class EngineContext {

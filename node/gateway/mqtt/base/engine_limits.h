@@ -34,10 +34,13 @@ inline constexpr std::size_t kMaxUnsentBytes = 256U << 10;   // then deliveries 
 inline constexpr std::size_t kLittleUnsentBytes = 4U << 10;  // the same, above half of kMaxTotalUnsentBytes
 inline constexpr std::size_t kMaxBacklogBytes = 16U << 10;   // of packets that must wait; then the node stops reading
 
-// --- Of the node ---
-inline constexpr std::size_t kMaxTotalInputBytes = 32U << 20;  // then the largest holder is disconnected
-inline constexpr std::size_t kMaxTotalUnsentBytes = 32U
-                                                    << 20;  // then deliveries wait, and later the largest holders go
+inline constexpr std::size_t kLargePayloadBytes = 32U << 10;    // from this size on, see SharedPayloads
+inline constexpr std::size_t kMediumMessageBytes = 128U << 10;  // up to this size, a message may pass those that wait
+
+// --- Of the node. With little max_memory, MemoryAccounts lowers these. ---
+// With kMaxBacklogBytes more for each connection. Then the largest holder is disconnected.
+inline constexpr std::size_t kMaxTotalInputBytes = 32U << 20;
+inline constexpr std::size_t kMaxTotalUnsentBytes = 32U << 20;
 inline constexpr std::size_t kMaxTotalQueuedBytes = 16U << 20;  // of publishes that are not durable yet
 inline constexpr std::size_t kMaxPartitionQueuedBytes = 2U << 20;
 inline constexpr std::size_t kMaxTotalSubscriptionBytes = 64U << 20;
@@ -70,9 +73,9 @@ inline constexpr std::uint64_t kOutageMs = 3'000;
 inline constexpr std::uint64_t kSessionOutageMs = 6'000;
 // The longest wait for a silent node, before the others finish a session that it holds.
 inline constexpr std::uint64_t kLongestSilenceMs = 60'000;
-inline constexpr std::uint64_t kLastPacketsMs = 30'000;    // for packets that a closed connection left behind
-inline constexpr std::uint64_t kUnsentAtLimitMs = 2'000;   // at kMaxTotalUnsentBytes, before clients are disconnected
-inline constexpr std::uint64_t kCheckpointMs = 1'000;      // how often a session stores what it has delivered
+inline constexpr std::uint64_t kLastPacketsMs = 30'000;  // for packets that a closed connection left behind
+inline constexpr std::uint64_t kStalledMs = 20'000;      // without progress, while others wait for the client's memory
+inline constexpr std::uint64_t kCheckpointMs = 1'000;    // how often a session stores what it has delivered
 inline constexpr std::uint64_t kSharedSyncWaitMs = 1'000;  // and how long it then waits for another write
 // In a mesh, retained messages are followed at this pace. A new subscriber does not wait for it.
 inline constexpr std::uint64_t kRetainedPaceMs = 700;

@@ -109,6 +109,7 @@ void ClientSession::on_tick() {
     ClientWire& wire = core_.wire;
     if (must_yield()) return close(Reason::session_taken_over);
     if (!wire.is_open()) return;
+    if (!wire.is_reading()) wire.account_input();
     const bool is_overdue = phase_ < Phase::online && core_.context().now_ms() >= deadline_ms_;
     // A client is not silent while the node does not read, unless that is because the client does not read either.
     const bool can_be_heard = wire.is_reading() || wire.unsent_bytes() >= kMaxUnsentBytes;

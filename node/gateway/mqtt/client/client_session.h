@@ -39,6 +39,7 @@ class ClientSession final : public LeaseHolder, private PacketHandler {
     ~ClientSession() override;
 
     const ClientWire& wire() const { return core_.wire; }
+    void ask_for_turn() { core_.wire.account_input(); }
     // Its client id if it is connected and keeps falling behind; otherwise empty.
     std::string_view id_if_slow() const {
         const bool is_slow = core_.wire.has_socket() && core_.lease && delivery_ && delivery_->is_falling_behind();

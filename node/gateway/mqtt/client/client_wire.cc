@@ -5,6 +5,12 @@
 #include "node/gateway/mqtt/base/engine_limits.h"
 
 namespace sedge::gateway::mqtt {
+namespace {
+
+// A packet that grows by less than this has made no progress.
+constexpr std::size_t kInputProgressBytes = 1024;
+
+}  // namespace
 
 ClientWire::ClientWire(EngineContext& context, ConnectionNumber connection)
     : context_(context),
@@ -16,7 +22,8 @@ ClientWire::ClientWire(EngineContext& context, ConnectionNumber connection)
 
 ClientWire::~ClientWire() {
     context_.memory.input_bytes -= input_bytes_;
-    context_.memory.unsent_bytes -= unsent_bytes_;
+    context_.memory.unsent_bytes -= unsent_bytes_ - shared_bytes_;
+    end_turn();
 }
 
 // --- Input ---
@@ -72,8 +79,13 @@ void ClientWire::decode(ByteView input, PacketHandler& handler) {
             const bool is_too_large = error->reason == Reason::packet_too_large;
             return fail(error->reason, is_too_large ? MqttProblem::too_large : MqttProblem::malformed, error->cause);
         }
-        if (handler.on_packet(std::get<Packet>(decoded)) == Handling::done) continue;
+        if (handler.on_packet(std::get<Packet>(decoded)) == Handling::done) {
+            if (turn_bytes_ != 0) end_turn();
+            continue;
+        }
         encode_packet(backlog_, version(), std::get<Packet>(decoded));
+        ByteView nothing;
+        decoder_.next(nothing);  // frees its copy
         break;
     }
     if (is_open_) backlog_.insert(backlog_.end(), input.begin(), input.end());
@@ -81,12 +93,48 @@ void ClientWire::decode(ByteView input, PacketHandler& handler) {
 
 void ClientWire::account_input() {
     const std::size_t bytes = backlog_.size() + decoder_.buffered_bytes() + alias_bytes_;
-    context_.memory.input_bytes += bytes - std::exchange(input_bytes_, bytes);
-    const bool is_short_of_memory = context_.memory.input_bytes > kMaxTotalInputBytes / 2;
-    const bool should_read = backlog_.size() <= (is_short_of_memory ? 0 : kMaxBacklogBytes);
-    if (!has_socket_ || std::exchange(is_reading_, should_read) == should_read) return;
-    heard_ms_ = context_.now_ms();
+    if (bytes / kInputProgressBytes != input_bytes_ / kInputProgressBytes) input_progress_ms_ = context_.now_ms();
+    MemoryAccounts& memory = context_.memory;
+    memory.input_bytes += bytes - std::exchange(input_bytes_, bytes);
+    if (!has_socket_) return;
+    bool should_read = backlog_.size() <= (memory.is_input_short() ? 0 : kMaxBacklogBytes);
+    const std::size_t packet_bytes = should_read && memory.is_input_short() ? decoder_.announced_bytes() : 0;
+    if (packet_bytes > kMaxBacklogBytes) {
+        should_read = may_read_large_packet(packet_bytes);
+    } else {
+        memory.uploads.leave(connection_);
+    }
+    if (std::exchange(is_reading_, should_read) == should_read) return;
+    heard_ms_ = input_progress_ms_ = context_.now_ms();
     context_.environment.set_reading(connection_, should_read);
+}
+
+// The turn lasts until the packet is handled.
+bool ClientWire::may_read_large_packet(std::size_t bytes) {
+    MemoryAccounts& memory = context_.memory;
+    if (turn_bytes_ != 0) return true;
+    has_passed_ = memory.lets_pass(bytes);
+    if (!has_passed_ && !memory.uploads.is_turn_of(connection_, memory.has_free_turn(), context_.now_ms()))
+        return false;
+    memory.uploads.leave(connection_);
+    turn_bytes_ = static_cast<std::uint32_t>(bytes);
+    (has_passed_ ? memory.passing_bytes : memory.turn_bytes) += bytes;
+    return true;
+}
+
+void ClientWire::end_turn() {
+    (has_passed_ ? context_.memory.passing_bytes : context_.memory.turn_bytes) -= std::exchange(turn_bytes_, 0);
+    context_.memory.uploads.leave(connection_);
+}
+
+bool ClientWire::has_stalled_input() const {
+    return has_socket_ && is_reading_ && decoder_.announced_bytes() > kMaxBacklogBytes &&
+           context_.now_ms() >= input_progress_ms_ + kStalledMs;
+}
+
+bool ClientWire::has_stalled_output() const {
+    return unsent_bytes_ >= kLittleUnsentBytes && gates_.empty() &&
+           context_.now_ms() >= output_progress_ms_ + kStalledMs;
 }
 
 void ClientWire::add_alias_bytes(std::size_t added, std::size_t removed) {
@@ -97,6 +145,7 @@ void ClientWire::drop_input() {
     backlog_ = Buffer();
     decoder_ = PacketDecoder::of_server(version());  // frees an incomplete packet, and keeps the version
     alias_bytes_ = 0;
+    end_turn();
     account_input();
 }
 
@@ -114,31 +163,51 @@ void ClientWire::accept(const Connack& connack, std::uint32_t max_packet_bytes) 
     heard_ms_ = context_.now_ms();
 }
 
+void ClientWire::send_in_order(const Publish& publish) {
+    Buffer& out = gates_.empty() ? output_ : held_;
+    if (publish.payload.size() < kLargePayloadBytes || !has_socket_) return append(out, publish);
+    const std::size_t before = out.size();
+    encode_up_to_payload(out, version(), publish);
+    count_unsent(out.size() - before, publish.payload.size());
+    SharedBytes payload = context_.memory.payloads.share(publish.payload);
+    if (gates_.empty()) return flush(std::move(payload));
+    gates_.push_back({gates_.back().version, held_.size(), std::move(payload)});
+}
+
 void ClientWire::hold_until(std::uint32_t version) {
-    if (has_socket_ && (gates_.empty() || gates_.back().first != version)) gates_.emplace_back(version, held_.size());
+    if (has_socket_ && (gates_.empty() || gates_.back().version != version)) gates_.push_back({version, held_.size()});
 }
 
 void ClientWire::release(const SessionLease& lease) {
-    const auto shut = std::ranges::find_if(gates_, [&](const auto& gate) { return !lease.has_stored(gate.first); });
-    if (shut == gates_.begin()) return;
-    const std::size_t bytes = shut == gates_.end() ? held_.size() : shut->second;
-    const auto end = held_.begin() + static_cast<std::ptrdiff_t>(bytes);
-    output_.insert(output_.end(), held_.begin(), end);
-    held_ = Buffer(end, held_.end());
-    gates_ = decltype(gates_)(shut, gates_.end());
-    for (auto& gate : gates_) gate.second -= bytes;
+    auto gate = gates_.begin();
+    auto released = held_.begin();
+    for (; gate != gates_.end() && lease.has_stored(gate->version); ++gate) {
+        if (!gate->payload.empty()) flush(std::move(gate->payload));
+        const auto end =
+            gate + 1 == gates_.end() ? held_.end() : held_.begin() + static_cast<std::ptrdiff_t>(gate[1].begin);
+        output_.insert(output_.end(), std::exchange(released, end), end);
+    }
+    if (gate == gates_.begin()) return;
+    output_progress_ms_ = context_.now_ms();
+    const auto bytes = static_cast<std::size_t>(released - held_.begin());
+    held_ = Buffer(released, held_.end());
+    gates_ = std::vector<Gate>(gate, gates_.end());
+    for (Gate& each : gates_) each.begin -= bytes;
 }
 
-void ClientWire::flush() {
+void ClientWire::flush(SharedBytes payload) {
     if (output_.empty()) return;
-    context_.counters.sent_bytes += output_.size();
-    context_.environment.send(connection_, std::exchange(output_, {}));
+    context_.counters.sent_bytes += output_.size() + payload.size();
+    context_.environment.send(connection_, std::exchange(output_, {}), std::move(payload));
 }
 
 void ClientWire::on_sent(std::size_t bytes) {
     bytes = std::min(bytes, unsent_bytes_ - output_.size() - held_.size());
+    const std::size_t shared = std::min(bytes, shared_bytes_);
     unsent_bytes_ -= bytes;
-    context_.memory.unsent_bytes -= bytes;
+    shared_bytes_ -= shared;
+    context_.memory.unsent_bytes -= bytes - shared;
+    output_progress_ms_ = context_.now_ms();
 }
 
 // --- The end ---
@@ -184,7 +253,8 @@ std::string_view ClientWire::ending() const {
 
 void ClientWire::drop_socket() {
     has_socket_ = false;
-    context_.memory.unsent_bytes -= std::exchange(unsent_bytes_, 0);
+    context_.memory.uploads.leave(connection_);
+    context_.memory.unsent_bytes -= std::exchange(unsent_bytes_, 0) - std::exchange(shared_bytes_, 0);
     output_ = Buffer();
     held_ = Buffer();
     gates_.clear();

@@ -58,6 +58,8 @@ class ClientWire {
     std::size_t input_bytes() const { return input_bytes_; }
     void add_alias_bytes(std::size_t added, std::size_t removed);
     bool is_reading() const { return is_reading_; }
+    // Counts that, and decides whether to read on. Call it for a connection that waits for its turn.
+    void account_input();
     // Since the last bytes arrived, or since the node last started or stopped reading.
     std::uint64_t silent_ms() const { return context_.now_ms() - heard_ms_; }
 
@@ -74,12 +76,18 @@ class ClientWire {
     void send_in_order(const Body& packet) {
         append(gates_.empty() ? output_ : held_, packet);
     }
+    // The same. It shares a large payload with the other connections.
+    void send_in_order(const Publish& publish);
     // Holds what is sent in order from now on, until the lease has stored that version.
     void hold_until(std::uint32_t version);
     void release(const SessionLease& lease);
-    void flush();
+    void flush(SharedBytes payload = {});
     void on_sent(std::size_t bytes);
     std::size_t unsent_bytes() const { return unsent_bytes_; }
+
+    // The client holds memory for a large packet that it does not send, or for packets that it does not read.
+    bool has_stalled_input() const;
+    bool has_stalled_output() const;
 
     // Tells a client why, if its version can: in CONNACK, or in DISCONNECT once it is accepted.
     void close(Reason reason = Reason::success, std::string_view cause = {});
@@ -92,16 +100,29 @@ class ClientWire {
     void report(MqttProblem problem, std::string_view cause);
 
   private:
+    // The packets from `begin` in held_ on wait until the lease has stored `version`.
+    struct Gate {
+        std::uint32_t version = 0;
+        std::size_t begin = 0;
+        SharedBytes payload{};  // it ends the packet before them
+    };
+
     template <class Body>
     void append(Buffer& out, const Body& packet) {
         if (!has_socket_) return;
         const std::size_t before = out.size();
         encode(out, version(), packet);
-        unsent_bytes_ += out.size() - before;
-        context_.memory.unsent_bytes += out.size() - before;
+        count_unsent(out.size() - before, 0);
     }
+    void count_unsent(std::size_t own_bytes, std::size_t shared_bytes) {
+        if (unsent_bytes_ == 0) output_progress_ms_ = context_.now_ms();
+        unsent_bytes_ += own_bytes + shared_bytes;
+        shared_bytes_ += shared_bytes;
+        context_.memory.unsent_bytes += own_bytes;
+    }
+    bool may_read_large_packet(std::size_t bytes);
+    void end_turn();
     void decode(ByteView input, PacketHandler& handler);
-    void account_input();
     void drop_socket();
 
     EngineContext& context_;
@@ -110,10 +131,12 @@ class ClientWire {
     Buffer backlog_;
     Buffer output_;
     Buffer held_;
-    std::vector<std::pair<std::uint32_t, std::size_t>> gates_;  // a version, and where its packets begin in held_
-    std::uint64_t heard_ms_;
+    std::vector<Gate> gates_;
+    std::uint64_t heard_ms_, input_progress_ms_ = 0, output_progress_ms_ = 0;
     std::size_t input_bytes_ = 0;
     std::size_t unsent_bytes_ = 0;  // in output_, in held_, and at the socket
+    std::size_t shared_bytes_ = 0;  // about so many of those are in SharedPayloads
+    std::uint32_t turn_bytes_ = 0;  // of the packet for which it has a turn
     std::uint32_t alias_bytes_ = 0;
     std::uint32_t max_packet_bytes_ = UINT32_MAX;
     std::optional<Reason> ending_;  // nothing: the connection was lost
@@ -121,6 +144,7 @@ class ClientWire {
     bool has_socket_;
     bool is_accepted_ = false;
     bool is_reading_ = true;
+    bool has_passed_ = false;      // the line, for that turn
     bool may_hold_pings_ = false;  // in backlog_
 };
 

@@ -129,7 +129,8 @@ Handling PublishIntake::store(const Publish& publish, MappedTopic& topic, const 
     if (!pending_.empty() && pending.is_staged != is_staging_) return Handling::later;
     if (pending.is_staged) {
         // Half of the budget stays for the other kind, which must go on while transactions cannot.
-        if (services.context.memory.queued_bytes >= kMaxTotalQueuedBytes / 2 || core_.has_unstored())
+        if (services.context.memory.queued_bytes >= services.context.memory.max_queued_bytes() / 2 ||
+            core_.has_unstored())
             return core_.wait();
         used_queues_.clear();
         core_.lease->stage({&topic, pack_record(record), publish.retain, publish.id});
@@ -154,7 +155,7 @@ Handling PublishIntake::enqueue(const Publish& publish, MappedTopic& topic, cons
     const auto has_room = [&](const PartitionQueue& queue) {
         return queue.has_capacity() ||
                (queue.is_down() && !is_relayable && publish.payload.size() <= kSmallPublishBytes &&
-                services.context.memory.queued_bytes < kMaxTotalQueuedBytes / 2);
+                services.context.memory.queued_bytes < services.context.memory.max_queued_bytes() / 2);
     };
     PartitionQueue& queue = services.queues.queue_for(topic, record);
     PartitionQueue* copies = publish.retain ? &services.queues.queue_for(services.retained.topic(), record) : nullptr;

@@ -19,24 +19,33 @@ bool SendWindow::has_room() const {
     return size_.admits(open, bytes_) && (open < kStatedSendWindow || !core_.services.mesh.has_older_node());
 }
 
-bool SendWindow::has_capacity(QoS qos) {
+bool SendWindow::has_capacity(QoS qos, const MqttMessage* message) {
     if (!core_.wire.has_socket() || core_.wire.unsent_bytes() >= kMaxUnsentBytes) return false;
     if (qos != QoS::at_most_once && !has_room()) {
         size_.on_full(core_.context().now_ms());
         return false;
     }
     // Half of the node's budget is kept for clients that have read what they were sent.
-    const std::size_t total = core_.context().memory.unsent_bytes;
-    if (total >= kMaxTotalUnsentBytes / 2 && core_.wire.unsent_bytes() >= kLittleUnsentBytes) return false;
-    if (total < kMaxTotalUnsentBytes) return true;
+    MemoryAccounts& memory = core_.context().memory;
+    if (core_.wire.unsent_bytes() >= kLittleUnsentBytes && memory.output_bytes() >= memory.max_output_bytes() / 2)
+        return false;
+    if (!memory.is_output_short() && memory.downloads.empty()) return true;
+    // Without a message, a session that waits must not load one.
+    const ByteView payload = message != nullptr ? message->record.value.value_or(ByteView()) : ByteView();
+    const bool needs_turn = message == nullptr
+                                ? memory.downloads.has(core_.task.number())
+                                : memory.needs_download_turn(payload.size()) && memory.payloads.find(payload).empty();
+    if (!needs_turn) return true;
+    if (memory.downloads.is_turn_of(core_.task.number(), !memory.is_output_short(), core_.context().now_ms()))
+        return true;
     core_.task.wait();
     return false;
 }
 
-bool SendWindow::has_capacity_for_retained(QoS qos) {
+bool SendWindow::has_capacity_for_retained(QoS qos, const MqttMessage& message) {
     std::size_t bytes = 0;
     for (const Sent& each : sent_) bytes += each.message.is_retained ? each.message.topic.size() : 0;
-    return repeats_ == 0 && has_capacity(qos) && bytes <= kMaxRetainedNameBytesInFlight;
+    return repeats_ == 0 && bytes <= kMaxRetainedNameBytesInFlight && has_capacity(qos, &message);
 }
 
 std::vector<SendWindow::Sent>::iterator SendWindow::find(PacketId id) {
@@ -64,6 +73,7 @@ Publish SendWindow::publish_of(const MqttMessage& message, const CopyTerms& term
 }
 
 bool SendWindow::send(const MqttMessage& message, const DeliveryTerms& terms, const ShareReceipt& receipt) {
+    leave_line();
     bool is_open = send_copy(message, terms, receipt);
     for (const CopyTerms& each : terms.others) is_open = send_copy(message, each, receipt) || is_open;
     return is_open;
@@ -121,6 +131,7 @@ const InFlightMessage* SendWindow::next_repeat() const {
 
 // A client may hold the id of a QoS 2 message that is gone. Only a PUBREL frees it.
 void SendWindow::repeat(const MqttMessage* message, const std::optional<DeliveryTerms>& terms) {
+    leave_line();
     const auto sent = sent_.end() - repeats_--;
     const InFlightMessage& stored = sent->message;
     if (message != nullptr) {
@@ -165,6 +176,7 @@ void SendWindow::on_pubcomp(PacketId id) {
 }
 
 void SendWindow::return_shared() {
+    leave_line();
     std::erase_if(sent_, [this](const Sent& each) {
         core_.services.shares.directory().settle(each.receipt, false);
         if (each.receipt.slot != 0) bytes_ -= each.bytes;

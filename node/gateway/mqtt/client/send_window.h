@@ -20,11 +20,14 @@ class SendWindow {
   public:
     // The stored messages are due to be sent again.
     SendWindow(SessionCore& core, std::vector<InFlightMessage> stored, PacketId last_id);
+    ~SendWindow() { leave_line(); }
+    SendWindow(const SendWindow&) = delete;
+    SendWindow& operator=(const SendWindow&) = delete;
 
     void set_size(WindowSize size) { size_ = size; }
     // Whether a message of that QoS may be sent now. If not, the task is woken when that may have changed.
-    bool has_capacity(QoS qos);
-    bool has_capacity_for_retained(QoS qos);
+    bool has_capacity(QoS qos, const MqttMessage* message = nullptr);
+    bool has_capacity_for_retained(QoS qos, const MqttMessage& message);
 
     // Requires has_capacity(). Returns whether an acknowledgement is due. A message that is too large for the client
     // counts as delivered. `receipt.place` is empty for a retained message. Copies beyond the window become
@@ -57,6 +60,7 @@ class SendWindow {
     void erase(std::vector<Sent>::iterator sent);
     void complete(std::vector<Sent>::iterator sent);
     bool has_room() const;
+    void leave_line() { core_.context().memory.downloads.leave(core_.task.number()); }
     Publish publish_of(const MqttMessage& message, const CopyTerms& terms) const;
     bool send_copy(const MqttMessage& message, const CopyTerms& terms, const ShareReceipt& receipt);
     void transmit(Sent& sent, const Publish& publish);

@@ -71,7 +71,7 @@ bool SessionDelivery::offer(const MqttMessage& message, const RecordPlace& place
     if (!may_deliver() || window_.next_repeat() != nullptr || is_cut_open_) return false;
     if (core_.context().ages.skips_expired(message) || core_.services.relay.has_overtaken(message, place)) return true;
     if (!core_.rights->allows(Operation::read, place.feed->name(), message.record.key)) return true;
-    if (!window_.has_capacity(terms->qos)) return false;
+    if (!window_.has_capacity(terms->qos, &message)) return false;
     has_changed_ = window_.send(message, *terms, {0, place}) || has_changed_;
     on_sent(message, place);
     return true;
@@ -84,7 +84,7 @@ void SessionDelivery::offer_relayed(const MqttMessage& message, std::string_view
     const std::optional<DeliveryTerms> terms = subscriptions_.terms_for(message, {});
     if (!terms || !core_.wire.is_accepted() || !core_.rights->allows(Operation::read, topic, message.record.key))
         return;
-    if (window_.has_capacity(QoS::at_most_once)) {
+    if (window_.has_capacity(QoS::at_most_once, &message)) {
         window_.send(message, *terms, {});
         on_sent(message);
     } else if (!message.topic.starts_with("$SYS/")) {
@@ -101,7 +101,7 @@ void SessionDelivery::offer_queued(const MqttMessage& message, std::string_view 
     if (!terms) return;
     const FeedReader& reader = *subscriptions_.reader();
     const bool is_possible = may_be_early && reader.is_fitted() && !reader.is_behind() && !subscriptions_.has_scans() &&
-                             may_deliver() && window_.has_capacity(QoS::at_most_once) &&
+                             may_deliver() && window_.has_capacity(QoS::at_most_once, &message) &&
                              core_.rights->allows(Operation::read, topic, message.record.key);
     if (!early_) early_ = std::make_unique<EarlyLanes>();
     early_->follow_routes(core_.services.mesh.routes().version());
@@ -126,7 +126,8 @@ ShareMember::Outcome SessionDelivery::offer_shared(std::string_view share, const
     const DeliveryTerms terms(*subscriptions_.find(share), message);
     const std::string_view topic =
         receipt.place.feed != nullptr ? std::string_view(receipt.place.feed->name()) : receipt.relayed_to;
-    const bool is_ready = may_deliver() && window_.next_repeat() == nullptr && window_.has_capacity(terms.qos);
+    const bool is_ready =
+        may_deliver() && window_.next_repeat() == nullptr && window_.has_capacity(terms.qos, &message);
     const bool may_read = core_.rights->allows(Operation::read, topic, message.record.key);
     if (is_ready && !may_read && may_serve_share(core_.services.mesh, *core_.rights, share)) return Outcome::unreadable;
     if (!is_ready || !may_read) {
@@ -156,7 +157,7 @@ bool SessionDelivery::send_repeats() {
     return true;
 }
 
-// Returns false if the message must first be loaded.
+// Returns false if the message must first be loaded, or waits for memory.
 bool SessionDelivery::repeat(const InFlightMessage& stored) {
     if (stored.is_retained && !stored.is_released) return repeat_retained(stored);
     std::optional<MqttMessage> message;
@@ -180,6 +181,7 @@ bool SessionDelivery::repeat(const InFlightMessage& stored) {
             if (message && !core_.rights->allows(Operation::read, stored.topic, message->record.key)) message.reset();
         }
     }
+    if (message && !window_.has_capacity(stored.qos, &*message)) return false;
     if (message && message->retain && owed_) owed_->settle(message->topic);
     window_.repeat(message ? &*message : nullptr, message ? subscriptions_.terms_for(*message, place) : std::nullopt);
     return true;
@@ -190,6 +192,7 @@ bool SessionDelivery::repeat_retained(const InFlightMessage& stored) {
     if (!core_.services.retained.need()) return core_.not_yet();
     std::optional<MqttMessage> message = core_.services.retained.find(stored.topic);
     if (message && !may_read_retained(*message)) message.reset();
+    if (message && !window_.has_capacity(stored.qos, &*message)) return false;
     if (message && stored.offset != Offset{} && message->record.timestamp_ms != stored.offset.value) {
         using enum OwedMessages::Record;
         owe(stored.topic, message->qos == QoS::at_most_once ? not_expected : expected);
@@ -217,7 +220,7 @@ bool SessionDelivery::send_retained(const SubscriptionSet::Scan& scan, std::size
             }
             owe(message.topic, OwedMessages::Record::expected);
         } else if (is_wanted) {
-            if (!window_.has_capacity_for_retained(terms.qos)) {
+            if (!window_.has_capacity_for_retained(terms.qos, message)) {
                 subscriptions_.advance_scan(std::string(message.topic));
                 return false;
             }
@@ -246,7 +249,7 @@ void SessionDelivery::send_owed() {
     while (const std::optional<MqttMessage> message = owed_->next(*subscriptions_.reader())) {
         std::optional<DeliveryTerms> terms = subscriptions_.terms_for(*message, {});
         if (terms && may_read_retained(*message)) {
-            if (!window_.has_capacity_for_retained(terms->qos)) return;
+            if (!window_.has_capacity_for_retained(terms->qos, *message)) return;
             window_.send(*message, terms->as_retained(), {});
             subscriptions_.on_sent(*message);
         }

@@ -38,7 +38,7 @@ ClientSession* SessionHost::find(ConnectionNumber connection) {
 }
 
 void SessionHost::limit_input() {
-    while (services_.context.memory.input_bytes > kMaxTotalInputBytes) {
+    while (services_.context.memory.input_bytes > kMaxTotalInputBytes + sessions_.size() * kMaxBacklogBytes) {
         const auto largest =
             std::ranges::max_element(sessions_, {}, [](const auto& each) { return each.second->wire().input_bytes(); });
         largest->second->evict(
@@ -66,12 +66,8 @@ void SessionHost::poll() {
         by_connection_.erase(found->second->wire().connection());
         sessions_.erase(found);
     }
-    if (context.memory.unsent_bytes >= kMaxTotalUnsentBytes) {
-        unsent_full_since_ms_ = std::min(unsent_full_since_ms_, context.now_ms());
-    } else if (std::exchange(unsent_full_since_ms_, kNeverMs) != kNeverMs) {
-        context.tasks.wake_waiting();
-    }
     if (!sessions_.empty() && is_due(ticks_)) tick();
+    offer_turns();
     if (!services_.table.sessions().empty() && !context.is_stopping && is_due(reaping_)) reap();
 }
 
@@ -95,30 +91,43 @@ void SessionHost::set_timers() {
 // Waiting tasks are woken too, so that they notice their deadlines.
 void SessionHost::tick() {
     EngineContext& context = services_.context;
-    const bool is_busy = context.tasks.has_waiting() || unsent_full_since_ms_ != kNeverMs;
+    const bool is_awaited = is_memory_awaited();
+    const bool is_busy = context.tasks.has_waiting() || is_awaited;
     ticks_ = {context.now_ms() + kTickMs, is_busy ? 0 : kNeverMs, events()};
     context.tasks.wake_waiting();
-    if (unsent_full_since_ms_ != kNeverMs && context.now_ms() >= unsent_full_since_ms_ + kUnsentAtLimitMs)
-        limit_output();
     slow_client_.clear();
     for (const auto& [number, session] : sessions_) {
+        if (is_awaited) disconnect_if_stalled(*session);
         session->on_tick();
         if (slow_client_.empty()) slow_client_ = session->id_if_slow();
         ticks_.deadline_ms = std::min(ticks_.deadline_ms, session->next_tick_ms());
     }
 }
 
-// It frees a quarter of the budget, so that the other clients get more than one message each before it is full again.
-void SessionHost::limit_output() {
-    std::vector<ClientSession*> holders;
-    holders.reserve(sessions_.size());
-    for (const auto& [number, session] : sessions_) holders.push_back(session.get());
-    std::ranges::stable_sort(holders, std::greater<>(),
-                             [](const ClientSession* each) { return each->wire().unsent_bytes(); });
-    for (ClientSession* each : holders) {
-        if (services_.context.memory.unsent_bytes < kMaxTotalUnsentBytes / 4 * 3) return;
-        each->evict("the node holds too many unsent packets, and this client reads the least");
+// A task that is woken may no longer want its turn, so it is woken once.
+void SessionHost::offer_turns() {
+    EngineContext& context = services_.context;
+    MemoryAccounts& memory = context.memory;
+    for (std::optional<ConnectionNumber> asked; memory.uploads.first() && memory.uploads.first() != asked;) {
+        asked = memory.uploads.first();
+        by_connection_.at(asked.value_or(0))->ask_for_turn();
     }
+    const std::optional<TaskNumber> next = memory.is_output_short() ? std::nullopt : memory.downloads.first();
+    if (std::exchange(offered_download_, next) != next && next) context.tasks.wake(*next);
+}
+
+bool SessionHost::is_memory_awaited() const {
+    const MemoryAccounts& memory = services_.context.memory;
+    return !memory.uploads.empty() || !memory.downloads.empty() || memory.unsent_bytes >= memory.max_output_bytes();
+}
+
+void SessionHost::disconnect_if_stalled(ClientSession& session) {
+    const MemoryAccounts& memory = services_.context.memory;
+    const bool holds_up_input = !memory.uploads.empty() && session.wire().has_stalled_input();
+    if (!holds_up_input && !(memory.is_output_short() && session.wire().has_stalled_output())) return;
+    session.evict(holds_up_input ? "the client has stopped within a large packet, and others wait for its memory"
+                                 : "the client does not read, and others wait for its memory");
+    if (MemoryShare* share = services_.context.options.memory) share->count_disconnect();
 }
 
 // A node that is cut off takes all others for dead. It therefore judges only while it is in touch with the log.

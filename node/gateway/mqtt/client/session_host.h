@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -50,7 +51,9 @@ class SessionHost final : private SessionOwner {
     bool is_due(const Review& review);
     void on_retired(TaskNumber session) override { retired_.push_back(session); }
     void tick();
-    void limit_output();
+    void offer_turns();
+    bool is_memory_awaited() const;
+    void disconnect_if_stalled(ClientSession& session);
     void reap();
     std::uint64_t silence_limit_ms(std::string_view id) const;
     bool is_due(const std::string& id, const SessionHeader& holder, std::uint64_t in_touch_since_ms);
@@ -64,7 +67,7 @@ class SessionHost final : private SessionOwner {
     std::string slow_client_;
     std::uint64_t other_events_ = 0;
     bool has_access_changed_ = false;
-    std::uint64_t unsent_full_since_ms_ = kNeverMs;
+    std::optional<TaskNumber> offered_download_;
 };
 
 }  // namespace sedge::gateway::mqtt

@@ -56,6 +56,13 @@ std::variant<NeedMore, PacketDecoder::Frame, DecodeError> PacketDecoder::measure
     return frame;
 }
 
+std::size_t PacketDecoder::announced_bytes() const {
+    if (buffered_bytes() == 0) return 0;
+    const auto measured = measure(partial_);
+    const Frame* frame = std::get_if<Frame>(&measured);
+    return frame != nullptr ? frame->size() : 0;
+}
+
 Decoded PacketDecoder::next(ByteView& input) {
     if (std::exchange(is_partial_delivered_, false)) partial_ = Buffer();
     if (!partial_.empty()) return continue_partial(input);

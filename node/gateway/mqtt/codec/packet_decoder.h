@@ -53,6 +53,8 @@ class PacketDecoder {
     // The size of the incomplete packet that the decoder holds. It grows with the bytes that arrive, not with the
     // length that the packet announces.
     std::size_t buffered_bytes() const { return is_partial_delivered_ ? 0 : partial_.size(); }
+    // The whole size of that packet; 0 if there is none, or its length has yet to arrive.
+    std::size_t announced_bytes() const;
 
   private:
     struct Frame;

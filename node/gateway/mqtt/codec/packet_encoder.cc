@@ -204,13 +204,19 @@ std::size_t body_size(Version version, PacketType type, const Body& packet) {
 }
 
 template <class Body>
-void append_packet(Buffer& out, Version version, PacketType type, const Body& packet, unsigned publish_flags = 0) {
-    const std::size_t start = out.size(), body_bytes = body_size(version, type, packet);
-    out.resize(start + 1 + varint_size(body_bytes) + body_bytes);
+void append_packet(Buffer& out, Version version, PacketType type, const Body& packet, unsigned publish_flags = 0,
+                   std::size_t following_bytes = 0) {
+    const std::size_t start = out.size(), body_bytes = body_size(version, type, packet) + following_bytes;
+    out.resize(start + 1 + varint_size(body_bytes) + body_bytes - following_bytes);
     PacketFieldWriter writer(version, out.data() + start);
     writer.byte(static_cast<unsigned>(type) << 4 | fixed_flags(type) | publish_flags);
     writer.varint(body_bytes);
     write_body(writer, type, packet);
+}
+
+unsigned flags_of(const Publish& packet) {
+    return flag_if(packet.duplicate, kDuplicateFlag) | static_cast<unsigned>(packet.qos) << kQosShift |
+           flag_if(packet.retain, kRetainFlag);
 }
 
 }  // namespace
@@ -220,9 +226,13 @@ void encode(Buffer& out, Version /*version*/, const Connect& packet) {
 }
 
 void encode(Buffer& out, Version version, const Publish& packet) {
-    append_packet(out, version, PacketType::publish, packet,
-                  flag_if(packet.duplicate, kDuplicateFlag) | static_cast<unsigned>(packet.qos) << kQosShift |
-                      flag_if(packet.retain, kRetainFlag));
+    append_packet(out, version, PacketType::publish, packet, flags_of(packet));
+}
+
+void encode_up_to_payload(Buffer& out, Version version, Publish packet) {
+    const std::size_t payload_bytes = packet.payload.size();
+    packet.payload = {};
+    append_packet(out, version, PacketType::publish, packet, flags_of(packet), payload_bytes);
 }
 
 void encode(Buffer& out, Version version, const Auth& packet) {

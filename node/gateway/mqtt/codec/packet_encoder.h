@@ -28,6 +28,8 @@ void encode(Buffer& out, Version version, const Pingresp& packet);
 void encode(Buffer& out, Version version, const Disconnect& packet);
 void encode(Buffer& out, Version version, const Auth& packet);
 void encode_packet(Buffer& out, Version version, const Packet& packet);
+// The caller sends the payload behind these bytes.
+void encode_up_to_payload(Buffer& out, Version version, Publish packet);
 
 // The bytes that encode() appends: compare it with a client's Maximum Packet Size.
 std::size_t encoded_size(Version version, const Publish& packet);

@@ -21,14 +21,17 @@ constexpr bool is_control(Opcode opcode) { return opcode >= Opcode::close; }
 
 }  // namespace
 
-void append_frame(Buffer& out, Opcode opcode, ByteView payload) {
-    const std::size_t size = payload.size();
+void append_frame_header(Buffer& out, Opcode opcode, std::size_t size) {
     const std::size_t field = size <= kMaxShortPayload ? size : size <= UINT16_MAX ? kTwoByteLength : kEightByteLength;
     out.push_back(static_cast<std::byte>(kFinalBit | static_cast<unsigned>(opcode)));
     out.push_back(static_cast<std::byte>(field));
     for (std::size_t left = long_length_bytes(field); left > 0; --left) {
         out.push_back(static_cast<std::byte>(std::uint64_t{size} >> (8 * (left - 1))));
     }
+}
+
+void append_frame(Buffer& out, Opcode opcode, ByteView payload) {
+    append_frame_header(out, opcode, payload.size());
     out.insert(out.end(), payload.begin(), payload.end());
 }
 

@@ -17,6 +17,8 @@ enum class Opcode : std::uint8_t { continuation = 0, text = 1, binary = 2, close
 enum class CloseCode : std::uint16_t { normal = 1000, protocol_error = 1002, unsupported_data = 1003 };
 
 void append_frame(Buffer& out, Opcode opcode, ByteView payload);
+// The caller sends a payload of that size behind it.
+void append_frame_header(Buffer& out, Opcode opcode, std::size_t size);
 void append_close_frame(Buffer& out, CloseCode code);
 
 class WebSocketReader {

@@ -2,8 +2,6 @@
 
 #include <iterator>
 
-#include "node/gateway/mqtt/base/engine_limits.h"
-
 namespace sedge::gateway::mqtt {
 namespace {
 
@@ -15,7 +13,7 @@ constexpr std::size_t kCacheEntryBytes = 512;  // beside the chunk
 const RecordChunk& ChunkCache::add(LogNumber log, RecordChunk chunk) {
     const Key key{log, chunk.begin()};
     if (const auto old = by_start_.find(key); old != by_start_.end()) erase(old->second);
-    bytes_ += kCacheEntryBytes + chunk.size_bytes();
+    context_.memory.cached_bytes += kCacheEntryBytes + chunk.size_bytes();
     entries_.push_back({key, std::move(chunk), context_.now_ms()});
     by_start_.emplace(key, std::prev(entries_.end()));
     return entries_.back().chunk;
@@ -32,14 +30,14 @@ const RecordChunk* ChunkCache::find(LogNumber log, Offset offset) {
 }
 
 void ChunkCache::erase(std::list<Entry>::iterator entry) {
-    bytes_ -= kCacheEntryBytes + entry->chunk.size_bytes();
+    context_.memory.cached_bytes -= kCacheEntryBytes + entry->chunk.size_bytes();
     by_start_.erase(entry->key);
     entries_.erase(entry);
 }
 
 void ChunkCache::trim() {
-    while (!entries_.empty() &&
-           (bytes_ > kMaxCachedRecordBytes || context_.is_due(entries_.front().used_ms + kChunkKeptMs))) {
+    while (!entries_.empty() && (context_.memory.cached_bytes > context_.memory.max_cached_bytes() ||
+                                 context_.is_due(entries_.front().used_ms + kChunkKeptMs))) {
         erase(entries_.begin());
     }
 }

@@ -41,7 +41,6 @@ class ChunkCache {
     EngineContext& context_;
     std::list<Entry> entries_;  // least recently used first
     std::map<Key, std::list<Entry>::iterator> by_start_;
-    std::size_t bytes_ = 0;
     LogNumber last_log_ = 0;
 };
 

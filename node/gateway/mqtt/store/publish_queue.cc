@@ -41,7 +41,8 @@ PartitionQueue::PartitionQueue(EngineContext& context, SessionTable& table, Plac
 // --- Queueing ---
 
 bool PartitionQueue::has_capacity() const {
-    return queued_bytes_ < kMaxPartitionQueuedBytes && context_.memory.queued_bytes < kMaxTotalQueuedBytes;
+    return queued_bytes_ < kMaxPartitionQueuedBytes &&
+           context_.memory.queued_bytes < context_.memory.max_queued_bytes();
 }
 
 PublishTicket PartitionQueue::add(const RecordView& record, const std::shared_ptr<PublishSource>& source,

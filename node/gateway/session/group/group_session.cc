@@ -14,8 +14,9 @@ constexpr std::uint64_t kHandoverMs = 2'000;
 
 }  // namespace
 
-GroupSession::GroupSession(RequestChannel& channel, GroupMembership::Options options, StartAt start)
-    : consumer_(channel, {.topic = options.topic, .start = start, .filter = options.filter},
+GroupSession::GroupSession(RequestChannel& channel, GroupMembership::Options options, StartAt start,
+                           MemoryShare* memory)
+    : consumer_(channel, {.topic = options.topic, .start = start, .filter = options.filter, .memory = memory},
                 [this](const TopicLayout& layout) { on_topic(layout); }),
       membership_(channel, std::move(options)),
       describe_call_(channel),

@@ -21,7 +21,8 @@ namespace sedge::gateway {
 
 class GroupSession {
   public:
-    GroupSession(RequestChannel& channel, GroupMembership::Options options, StartAt start);
+    GroupSession(RequestChannel& channel, GroupMembership::Options options, StartAt start,
+                 MemoryShare* memory = nullptr);
 
     // An inactive session leaves the group, so that other members get its partitions. It starts inactive.
     void set_active(bool is_active) { is_active_ = is_active; }

@@ -18,6 +18,8 @@ constexpr std::uint32_t kCatchUpFetchBytes = 512U << 10;
 constexpr std::size_t kMaxLongPolls = 512;
 constexpr std::uint32_t kLongPollBytes = 16U << 10;
 constexpr std::uint32_t kLongPollMs = 5'000, kTakingTurnsPollMs = 200;
+// Nothing tells a session that memory has become free, or that others wait for its memory.
+constexpr std::uint64_t kMemoryLookMs = 20, kUnreadLookMs = 100;
 
 }  // namespace
 
@@ -78,9 +80,46 @@ std::vector<PartitionIndex> ConsumerSession::assignment() const {
 
 std::uint64_t ConsumerSession::poll(std::uint64_t now_ms) {
     first_poll_ms_ = std::min(first_poll_ms_, now_ms);
-    if (now_ms >= next_fetch_ms_) next_fetch_ms_ = lookup_.is_refreshing() ? kNeverMs : send_due_fetches(now_ms);
+    last_poll_ms_ = now_ms;
+    const std::uint64_t look_ms = make_way(now_ms);
+    if (now_ms >= next_fetch_ms_)
+        next_fetch_ms_ = lookup_.is_refreshing() || has_made_way_ ? kNeverMs : send_due_fetches(now_ms);
     const std::uint64_t watch_ms = lookup_.watch_growth(now_ms);
-    return std::min({next_fetch_ms_, watch_ms, lookup_.poll(now_ms)});
+    return std::min({next_fetch_ms_, look_ms, watch_ms, lookup_.poll(now_ms)});
+}
+
+// The log has the records, so a session whose owner does not read needs only its positions.
+std::uint64_t ConsumerSession::make_way(std::uint64_t now_ms) {
+    if (options_.memory == nullptr || !options_.takes_turns || buffered_bytes_ <= MemoryAccount::kSmallBytes)
+        return kNeverMs;
+    unread_since_ms_ = unread_since_ms_.value_or(now_ms);
+    if (now_ms < *unread_since_ms_ + kUnreadLookMs || !memory_.is_anybody_waiting()) return now_ms + kUnreadLookMs;
+    for (; !buffered_.empty(); pop_front()) {
+        if (!is_current(buffered_.front().first)) continue;
+        Partition& partition = partitions_.at(buffered_.front().first.partition);
+        if (!partition.reading || !partition.handed_out) continue;
+        partition.reading->fetcher.start_at(LogPosition(*partition.handed_out, layout_.id));
+        partition.reading->is_caught_up = false;
+    }
+    memory_.leave_line();
+    has_made_way_ = true;
+    return kNeverMs;
+}
+
+bool ConsumerSession::has_memory_for(Reading& reading, const std::vector<FetchedBatch>& batches) {
+    const std::size_t limit = memory_.limit_bytes(options_.max_buffered_bytes);
+    if (buffered_bytes_ >= limit) return false;
+    std::size_t bytes = 0;
+    for (const FetchedBatch& each : batches) bytes += each.bytes.size();
+    // A partition that has waited fetches only in its turn.
+    const bool had_turn = std::exchange(reading.awaits_memory_since_ms, std::nullopt).has_value();
+    const bool needs_turn = options_.takes_turns && bytes > limit;
+    if (needs_turn && !had_turn && !memory_.has_turn(last_poll_ms_)) {
+        reading.awaits_memory_since_ms = last_poll_ms_;
+        return false;
+    }
+    if (needs_turn || had_turn) memory_.leave_line();
+    return true;
 }
 
 std::uint64_t ConsumerSession::send_due_fetches(std::uint64_t now_ms) {
@@ -92,6 +131,8 @@ std::uint64_t ConsumerSession::send_due_fetches(std::uint64_t now_ms) {
         if (!partition.reading->fetcher.retry().stall()) ++(partition.reading->is_caught_up ? long_polls : catch_ups);
     }
     const std::uint32_t wait_ms = partitions_.size() > kMaxLongPolls ? kTakingTurnsPollMs : kLongPollMs;
+    const std::size_t limit = memory_.limit_bytes(options_.max_buffered_bytes);
+    const auto fetch_bytes = static_cast<std::uint32_t>(std::min<std::size_t>(kCatchUpFetchBytes, limit));
     std::uint64_t next_ms = kNeverMs;
     auto entry = partitions_.upper_bound(last_fetched_);
     for (std::size_t visited = 0; visited < partitions_.size(); ++visited, ++entry) {
@@ -102,7 +143,11 @@ std::uint64_t ConsumerSession::send_due_fetches(std::uint64_t now_ms) {
             next_ms = std::min(next_ms, due_ms);
             continue;
         }
-        const bool has_capacity = buffered_bytes_ + catch_ups * kCatchUpFetchBytes < options_.max_buffered_bytes;
+        const bool has_capacity = buffered_bytes_ + catch_ups * fetch_bytes < limit;
+        if (has_capacity && reading->awaits_memory_since_ms && !memory_.has_turn(now_ms)) {
+            next_ms = std::min(next_ms, now_ms + kMemoryLookMs);
+            continue;
+        }
         if (!entry->second.handed_out && catch_ups < kMaxCatchUpFetches) {
             ++catch_ups;
             find_start(now_ms, entry->first, *reading);
@@ -111,7 +156,7 @@ std::uint64_t ConsumerSession::send_due_fetches(std::uint64_t now_ms) {
             fetch(entry->first, *reading, kLongPollBytes, wait_ms);
         } else if (!reading->is_caught_up && has_capacity && catch_ups < kMaxCatchUpFetches) {
             ++catch_ups;
-            fetch(entry->first, *reading, kCatchUpFetchBytes, 0);
+            fetch(entry->first, *reading, fetch_bytes, 0);
         } else {
             continue;
         }
@@ -166,10 +211,10 @@ void ConsumerSession::on_fetched(PartitionIndex index, Reading& reading, FetchEv
             options_.topic, index.value, event.to.value, event.from.value));
     } else if (event.log != nullptr) {
         reading.log_start = event.log->start;
-        if (buffered_bytes_ >= options_.max_buffered_bytes) event.batches.clear();
+        if (!has_memory_for(reading, event.batches)) event.batches.clear();
         for (FetchedBatch& batch : event.batches) {
             reading.fetcher.advance({batch.header.end_offset(), batch.header.epoch});
-            buffered_bytes_ += batch.bytes.size();
+            set_buffered(buffered_bytes_ + batch.bytes.size());
             buffered_.push_back({{index, event.from, partitions_.at(index).generation}, std::move(batch)});
         }
     }
@@ -192,6 +237,8 @@ void ConsumerSession::on_discontinuity(std::string cause) {
 // --- Records ---
 
 const ConsumedRecord* ConsumerSession::next() {
+    unread_since_ms_.reset();
+    if (std::exchange(has_made_way_, false)) next_fetch_ms_ = 0;
     for (; !buffered_.empty(); pop_front()) {
         const RecordTicket& first = buffered_.front().first;
         const auto found = partitions_.find(first.partition);
@@ -264,7 +311,7 @@ void ConsumerSession::give_back_from(const RecordTicket& ticket) {
 }
 
 void ConsumerSession::pop_front() {
-    buffered_bytes_ -= buffered_.front().batch.bytes.size();
+    set_buffered(buffered_bytes_ - buffered_.front().batch.bytes.size());
     buffered_.pop_front();
     reader_.reset();
     if (buffered_.empty()) decompressed_ = Buffer();
@@ -306,9 +353,14 @@ std::optional<Stall> ConsumerSession::stall() const {
     if (lookup_.stall()) return lookup_.stall();
     std::optional<Stall> oldest;
     // A full buffer suspends the retries, so an old failure says nothing about the partition now.
-    if (buffered_bytes_ >= options_.max_buffered_bytes) return oldest;
+    if (has_made_way_ || buffered_bytes_ >= memory_.limit_bytes(options_.max_buffered_bytes)) return oldest;
     for (const auto& [index, partition] : partitions_) {
-        if (partition.reading) keep_oldest(oldest, partition.reading->fetcher.retry().stall());
+        if (!partition.reading) continue;
+        keep_oldest(oldest, partition.reading->fetcher.retry().stall());
+        if (const auto since_ms = partition.reading->awaits_memory_since_ms)
+            keep_oldest(oldest, Stall{*since_ms,
+                                      "a large message waits for memory, which the node holds for the peers of other "
+                                      "sockets. End those that do not read, or raise --max-memory"});
     }
     return oldest;
 }

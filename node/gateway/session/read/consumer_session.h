@@ -14,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "node/gateway/session/memory_pool.h"
 #include "node/gateway/session/read/partition_fetcher.h"
 #include "node/gateway/session/topic_lookup.h"
 #include "schema/record_batch.h"
@@ -46,6 +47,10 @@ class ConsumerSession {
         std::size_t max_buffered_bytes = 4U << 20;
         RecordFilter filter{};
         bool wants_repeated = false;  // the records that a former disk has had; see BatchExtension
+        // While that is short, the session reads less ahead. With `takes_turns`, it also waits for a large batch, and
+        // gives up the batches that its owner does not read.
+        MemoryShare* memory = nullptr;
+        bool takes_turns = true;
     };
     struct Counters {
         std::uint64_t discontinuities = 0;  // times that records were skipped, or a log had changed
@@ -91,6 +96,8 @@ class ConsumerSession {
     // Sends the fetches that are due. Call it after the methods above and after responses; returns when to call it at
     // the latest.
     std::uint64_t poll(std::uint64_t now_ms);
+    // The part of poll() that gives up unread batches while others wait for memory.
+    std::uint64_t make_way(std::uint64_t now_ms);
 
     // Changes when a partition's position is set, is rewound, or passes offsets that hold no record.
     std::uint64_t generation() const { return last_generation_ + passed_holes_; }
@@ -108,6 +115,7 @@ class ConsumerSession {
         RequestChannel::Call start_call;
         Offset log_start;
         bool is_caught_up = false;  // by the last response; the next fetch is then a long poll
+        std::optional<std::uint64_t> awaits_memory_since_ms;  // its next batch is large
 
         bool is_pending() const { return fetcher.is_pending() || start_call.is_pending(); }
     };
@@ -132,6 +140,8 @@ class ConsumerSession {
     bool is_current(const RecordTicket& ticket) const;
     void on_layout(const TopicLayout& layout);
     std::uint64_t send_due_fetches(std::uint64_t now_ms);
+    bool has_memory_for(Reading& reading, const std::vector<FetchedBatch>& batches);
+    void set_buffered(std::size_t bytes) { memory_.set_used(buffered_bytes_ = bytes); }
     bool read_from_front(Partition& partition);
     void pop_front();
 
@@ -145,7 +155,10 @@ class ConsumerSession {
     std::uint64_t last_generation_ = 0;
     std::uint64_t passed_holes_ = 0;
     PartitionIndex last_fetched_;
-    std::uint64_t next_fetch_ms_ = kNeverMs, first_poll_ms_ = kNeverMs;
+    std::uint64_t next_fetch_ms_ = kNeverMs, first_poll_ms_ = kNeverMs, last_poll_ms_ = 0;
+    MemoryAccount memory_{options_.memory};
+    std::optional<std::uint64_t> unread_since_ms_;  // next() was not called since
+    bool has_made_way_ = false;                     // then it fetches only after the next call of next()
     std::deque<BufferedBatch> buffered_;
     std::size_t buffered_bytes_ = 0;
     std::optional<RecordCursor> reader_;  // of the first buffered batch

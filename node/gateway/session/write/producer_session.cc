@@ -114,6 +114,8 @@ bool ProducerSession::has_batch_in_flight() const {
 }
 
 std::uint64_t ProducerSession::poll(std::uint64_t now_ms) {
+    memory_.set_used(queued_bytes_);
+    limit_bytes_ = memory_.limit_bytes(options_.max_queued_bytes);
     const bool may_linger = std::exchange(may_linger_, false), has_added = std::exchange(added_bytes_, 0) != 0;
     if (!may_linger) linger_.hurry();
     if (now_ms >= linger_.due_ms() || (has_added && !may_linger)) {

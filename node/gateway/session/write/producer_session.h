@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 
+#include "node/gateway/session/memory_pool.h"
 #include "node/gateway/session/topic_lookup.h"
 #include "node/gateway/session/write/linger_round.h"
 #include "node/gateway/session/write/partition_writer.h"
@@ -23,6 +24,7 @@ class ProducerSession {
         std::string topic;
         ProducerId producer_id;  // random, and not 0
         std::size_t max_queued_bytes = 4U << 20;
+        MemoryShare* memory = nullptr;  // while that is short, the queue takes less
     };
     struct Counters {
         std::uint64_t queued_records = 0;
@@ -42,7 +44,7 @@ class ProducerSession {
     ProducerSession(RequestChannel& channel, Options options, OnOutcome on_outcome);
 
     // False until the topic has been found, and while the queue is full.
-    bool has_capacity() const { return has_settings_ && queued_bytes_ < options_.max_queued_bytes; }
+    bool has_capacity() const { return has_settings_ && queued_bytes_ < limit_bytes_; }
     // Copies the record. A key selects the partition as in libsedge. If the topic names its writers, the record gets
     // the header of `writer`, or the node's if that is empty. OnOutcome gets a `tag` that is not 0, perhaps within this
     // call; all records have one, or none has. Requires has_capacity().
@@ -93,6 +95,8 @@ class ProducerSession {
     std::deque<Partition> partitions_;
     std::size_t keyless_partition_ = 0;
     std::size_t queued_bytes_ = 0;
+    MemoryAccount memory_{options_.memory};
+    std::size_t limit_bytes_ = memory_.limit_bytes(options_.max_queued_bytes);  // as of the last poll()
     std::uint32_t last_epoch_ = 0;
     std::uint64_t next_send_ms_ = kNeverMs;
     bool has_settings_ = false;

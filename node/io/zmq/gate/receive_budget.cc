@@ -21,8 +21,8 @@ void ReceiveBudget::on_opened(ConnectionNumber number) {
 
 void ReceiveBudget::on_closed(ConnectionNumber number) {
     Connection& connection = connections_.at(number);
-    set_queued_cost(connection, 0);
     unfinished_cost_ -= connection.unfinished_cost();
+    set_queued_cost(connection, 0);
     announced_bytes_ -= connection.scanner.announced_bytes();
     connections_.erase(number);
     std::erase(turns_, number);
@@ -47,14 +47,16 @@ std::size_t ReceiveBudget::allowance(ConnectionNumber number, std::uint64_t now_
     if (connection.is_rejected) return 0;
     // The memory of rejected connections is not free yet.
     if (unfinished_cost_ > limits_.unfinished_cost && connection.unfinished_cost() > kSmallCost) return 0;
-    const bool is_large = limits_.turn_cost != 0 && connection.scanner.announced_bytes() > kSmallCost;
+    const bool is_large = limits_.turn_cost != 0 && unfinished_cost_ >= limits_.turnless_cost &&
+                          connection.scanner.announced_bytes() > kSmallCost;
     if (is_large && !connection.scanner.follows_ping_size() && !has_turn(number, now_ms)) {
         connection.progress_ms = now_ms;
         return 0;
     }
-    if (queued_cost_ < limits_.queued_cost) return to_size(missing_bytes + kReadAheadBytes);
+    const std::uint64_t most_queued = memory_.limit_bytes(to_size(limits_.queued_cost));
+    if (queued_cost_ < most_queued) return to_size(missing_bytes + kReadAheadBytes);
     // Half of the budget, divided among the connections with queued messages and one more.
-    const std::uint64_t share = std::max(kSmallCost, limits_.queued_cost / 2 / (connections_with_queue_ + 1));
+    const std::uint64_t share = std::max(kSmallCost, most_queued / 2 / (connections_with_queue_ + 1));
     if (connection.queued_cost + connection.scanner.unfinished_cost() < share) {
         return to_size(std::min(missing_bytes + kReadAheadWhenFullBytes, kSmallCost));
     }
@@ -129,6 +131,7 @@ void ReceiveBudget::set_queued_cost(Connection& connection, std::uint64_t cost) 
     if (connection.queued_cost != 0) --connections_with_queue_;
     if (cost != 0) ++connections_with_queue_;
     queued_cost_ = queued_cost_ - std::exchange(connection.queued_cost, cost) + cost;
+    memory_.set_used(to_size(queued_cost_ + unfinished_cost_));
 }
 
 // `cost` is known to belong to one message of the connection.

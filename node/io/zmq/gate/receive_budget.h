@@ -19,6 +19,7 @@
 #include <string_view>
 #include <vector>
 
+#include "node/gateway/session/memory_pool.h"
 #include "node/io/zmq/gate/frame_scanner.h"
 
 namespace sedge::node {
@@ -36,6 +37,8 @@ class ReceiveBudget {
         std::uint64_t unfinished_cost = 128u << 20;
         std::uint64_t turn_cost =
             0;  // 0: no turns. Otherwise the owner must ask again for a waiting connection now and then
+        std::uint64_t turnless_cost = 0;         // turns begin at this unfinished cost of the port
+        gateway::MemoryShare* memory = nullptr;  // while that is short, less is queued
     };
     static constexpr std::uint64_t kSmallCost = 64u << 10;
     // A message that has not grown by kSmallCost for this long has stalled.
@@ -47,7 +50,7 @@ class ReceiveBudget {
         std::string_view reason;
     };
 
-    explicit ReceiveBudget(Limits limits) : limits_(limits) {}
+    explicit ReceiveBudget(Limits limits) : limits_(limits), memory_(limits.memory) {}
 
     void on_opened(ConnectionNumber number);
     // libzmq has dropped everything that it held for the connection.
@@ -95,6 +98,7 @@ class ReceiveBudget {
     void reject_excess(std::vector<Rejection>& rejections, std::uint64_t now_ms);
 
     const Limits limits_;
+    gateway::MemoryAccount memory_;
     std::map<ConnectionNumber, Connection> connections_;
     std::vector<ConnectionNumber> turns_;  // the senders of large frames
     std::size_t connections_with_queue_ = 0;
