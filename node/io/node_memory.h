@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "node/core/api/metric.h"
-#include "node/gateway/session/memory_pool.h"
 #include "node/io/config/memory_plan.h"
+#include "node/io/quota/memory_pool.h"
 #include "schema/response.h"
 
 namespace sedge::node {
@@ -17,7 +17,7 @@ class NodeMemory {
     explicit NodeMemory(MemoryPlan plan);
 
     const MemoryPlan& plan() const { return plan_; }
-    gateway::MemoryPool& pool() { return pool_; }
+    MemoryPool& pool() { return pool_; }
     // Of the plain sockets; see ZmqEntry.
     gateway::MemoryShare& socket_input() { return socket_input_; }
     gateway::MemoryShare& socket_output() { return socket_output_; }
@@ -29,8 +29,8 @@ class NodeMemory {
 
   private:
     const MemoryPlan plan_;
-    gateway::MemoryPool pool_;
-    gateway::MemoryShare socket_input_{pool_}, socket_output_{pool_};
+    MemoryPool pool_;
+    PortMemory socket_input_{pool_}, socket_output_{pool_};
     std::uint64_t next_trim_ms_ = 0, traffic_at_last_trim_bytes_ = 0;
     std::uint64_t seen_disconnects_ = 0, reported_until_ms_ = 0;
 };

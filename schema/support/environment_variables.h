@@ -92,6 +92,7 @@ inline constexpr auto kDaemonVariables = std::to_array<std::string_view>({
     "SEDGE_MQTT_MAX_SESSION_EXPIRY",
     "SEDGE_MQTT_MAX_RETAINED",
     "SEDGE_MAX_DISK",
+    "SEDGE_MAX_MEMORY",
     "SEDGE_WHEN_FULL",
     "SEDGE_HTTP_API",
     "SEDGE_HTTP_HOSTS",

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "node/gateway/mqtt/codec/packets.h"
-#include "node/gateway/session/memory_pool.h"
+#include "node/gateway/session/memory_share.h"
 #include "schema/mqtt/mqtt_limits.h"
 #include "schema/mqtt/mqtt_rule.h"
 #include "schema/support/fair_shares.h"

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "node/gateway/plain_sockets/message_format.h"
-#include "node/gateway/session/memory_pool.h"
+#include "node/gateway/session/memory_share.h"
 #include "schema/limits.h"
 #include "schema/zmq_entries.h"
 

@@ -14,12 +14,12 @@
 #include "node/core/api/metric.h"
 #include "node/core/report/limit_table.h"
 #include "node/gateway/session/login_policy.h"
-#include "node/gateway/session/memory_pool.h"
 #include "node/io/config/config.h"
 #include "node/io/listener/authenticator.h"
 #include "node/io/net/listener.h"
 #include "node/io/net/socket_acceptor.h"
 #include "node/io/os/wall_clock.h"
+#include "node/io/quota/memory_pool.h"
 #include "schema/support/loss_report.h"
 
 namespace sedge::node {
@@ -33,7 +33,7 @@ struct ListenerSurroundings {
     NetworkThread& network;
     UserQuotas& quotas;
     PasswordChecker& passwords;  // must be stopped first
-    gateway::MemoryPool& memory;
+    MemoryPool& memory;
 };
 
 class StreamListener {
@@ -109,7 +109,7 @@ class StreamListener {
     ThreadedPort::Hooks port_hooks();
 
     const ListenerSurroundings surroundings_;
-    gateway::MemoryShare memory_{surroundings_.memory};
+    PortMemory memory_{surroundings_.memory};
     std::unique_ptr<NetworkThread> thread_;
     WallClock clock_{true};
     ThreadedPort port_;

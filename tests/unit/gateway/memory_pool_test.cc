@@ -1,5 +1,5 @@
 // The plain sockets' part of the node's memory.
-#include "node/gateway/session/memory_pool.h"
+#include "node/io/quota/memory_pool.h"
 
 #include <algorithm>
 
@@ -9,8 +9,8 @@ namespace sedge::gateway {
 namespace {
 
 struct CrowdedNode {
-    MemoryPool pool{6U << 20U};
-    MemoryShare share{pool};
+    node::MemoryPool pool{6U << 20U};
+    node::PortMemory share{pool};
     BridgedMesh world{1};
     std::vector<std::pair<BridgedMesh::Gateway*, PeerId>> readers;
     std::size_t peak_bytes = 0;
@@ -54,8 +54,8 @@ TEST_CASE("waiters take their turns in order, and one that leaves its turn unuse
 }
 
 TEST_CASE("a port leaves memory for the others, and can go on whatever they hold", "[memory_pool]") {
-    MemoryPool pool{9'000};
-    MemoryShare first(pool), second(pool);
+    node::MemoryPool pool{9'000};
+    node::PortMemory first(pool), second(pool);
     first.set_used(first.limit_bytes());
     CHECK(first.limit_bytes() == 6'000);
     CHECK(second.limit_bytes() == 2'000);
@@ -64,32 +64,32 @@ TEST_CASE("a port leaves memory for the others, and can go on whatever they hold
 }
 
 TEST_CASE("stalled readers of small records hold up no other, and get everything later", "[memory_pool]") {
-    CrowdedNode node;
-    node.world.create_topic(1);
+    CrowdedNode crowd;
+    crowd.world.create_topic(1);
     Frames values;
     for (int each = 0; each < 150; ++each)
-        node.world.produce("k", values.emplace_back(std::to_string(each) + std::string(20'000, 'x')));
-    node.add_readers(12);
-    node.world.pass(2'000);
-    node.add_readers(1);
-    CHECK(node.all_get(values, 12, 5'000));
-    CHECK(node.all_get(values, 0, 20'000));
-    CHECK(node.peak_bytes < node.share.limit_bytes());
+        crowd.world.produce("k", values.emplace_back(std::to_string(each) + std::string(20'000, 'x')));
+    crowd.add_readers(12);
+    crowd.world.pass(2'000);
+    crowd.add_readers(1);
+    CHECK(crowd.all_get(values, 12, 5'000));
+    CHECK(crowd.all_get(values, 0, 20'000));
+    CHECK(crowd.peak_bytes < crowd.share.limit_bytes());
 }
 
 TEST_CASE("large records wait in the log for their turn, and the entry says so", "[memory_pool]") {
     constexpr std::size_t kLargeBytes = 700'000;
-    CrowdedNode node;
-    node.world.create_topic(1);
+    CrowdedNode crowd;
+    crowd.world.create_topic(1);
     Frames values;
-    for (const char each : {'a', 'b', 'c'}) node.world.produce("k", values.emplace_back(kLargeBytes, each));
-    node.add_readers(12);
-    node.world.pass(3'000);
-    CHECK(std::ranges::any_of(node.readers, [](const auto& each) {
+    for (const char each : {'a', 'b', 'c'}) crowd.world.produce("k", values.emplace_back(kLargeBytes, each));
+    crowd.add_readers(12);
+    crowd.world.pass(3'000);
+    CHECK(std::ranges::any_of(crowd.readers, [](const auto& each) {
         return each.first->bridge->status().stall.value_or(Stall()).cause.contains("--max-memory");
     }));
-    CHECK(node.all_get(values, 0, 20'000));
-    CHECK(node.peak_bytes < node.share.limit_bytes() + 4 * kLargeBytes);
+    CHECK(crowd.all_get(values, 0, 20'000));
+    CHECK(crowd.peak_bytes < crowd.share.limit_bytes() + 4 * kLargeBytes);
 }
 
 }  // namespace

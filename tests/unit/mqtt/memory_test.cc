@@ -4,6 +4,7 @@
 
 #include "node/gateway/mqtt/base/engine_limits.h"
 #include "node/gateway/mqtt/codec/packet_encoder.h"
+#include "node/io/quota/memory_pool.h"
 #include "tests/unit/mqtt/scripted_client.h"
 
 namespace sedge::sim {
@@ -12,8 +13,8 @@ namespace {
 constexpr std::size_t kPictureBytes = 300'000;
 
 struct SmallNode {
-    gateway::MemoryPool pool{8U << 20U};
-    gateway::MemoryShare share{pool};
+    node::MemoryPool pool{8U << 20U};
+    node::PortMemory share{pool};
     MqttWorld world{4, 1, {.memory = &share}};  // this seed gives the node segments that hold a large message
     std::list<ScriptedClient> clients;
 

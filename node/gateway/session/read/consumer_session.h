@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-#include "node/gateway/session/memory_pool.h"
+#include "node/gateway/session/memory_share.h"
 #include "node/gateway/session/read/partition_fetcher.h"
 #include "node/gateway/session/topic_lookup.h"
 #include "schema/record_batch.h"

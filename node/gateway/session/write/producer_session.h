@@ -11,7 +11,7 @@
 #include <optional>
 #include <string>
 
-#include "node/gateway/session/memory_pool.h"
+#include "node/gateway/session/memory_share.h"
 #include "node/gateway/session/topic_lookup.h"
 #include "node/gateway/session/write/linger_round.h"
 #include "node/gateway/session/write/partition_writer.h"

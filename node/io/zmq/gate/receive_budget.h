@@ -19,7 +19,7 @@
 #include <string_view>
 #include <vector>
 
-#include "node/gateway/session/memory_pool.h"
+#include "node/gateway/session/memory_share.h"
 #include "node/io/zmq/gate/frame_scanner.h"
 
 namespace sedge::node {
