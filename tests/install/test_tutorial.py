@@ -26,7 +26,8 @@ def empty_box(new_root):
     box.start(with_systemd=False)
     box.sh("apt-get update; useradd --create-home --uid 1000 --password '*' operator1")
     box.install("systemd openssh-server sudo curl mosquitto-clients")
-    box.write("/etc/sudoers.d/operator1", "operator1 ALL=(ALL) NOPASSWD: ALL\n")
+    box.write("/etc/environment", "SEDGE_DATA_IN_MEMORY=true\n")  # the test's systems live in memory
+    box.write("/etc/sudoers.d/operator1", "Defaults env_file=/etc/environment\noperator1 ALL=(ALL) NOPASSWD: ALL\n")
     box.write("/etc/ssh/ssh_config.d/tests.conf", "StrictHostKeyChecking accept-new\n")
     box.sh(
         "cd; mkdir .ssh; ssh-keygen -q -t ed25519 -N '' -f .ssh/id_ed25519; cp .ssh/*.pub .ssh/authorized_keys", **USER
@@ -72,7 +73,7 @@ def check_power_cut(machines, net):
     laptop, [name] = machines["laptop"], holders(machines)
     box, place = machines[name], list(MACHINES).index(name)
     ca = laptop.file("/home/operator1/oslo/tls/ca.pem")
-    with Sensor(COMMON, 8883, ca=ca, login=("boiler", "boiler-password")) as sensor:
+    with Sensor(COMMON, 8883, ca=ca, login=("boiler", "boiler-password"), topic="plant/boiler") as sensor:
         sensor.report(3)
         began = time.monotonic()
         net.cut(place)  # first, so that the box closes no connection

@@ -11,7 +11,8 @@ PERIOD_S = 0.5
 
 
 class Sensor:
-    def __init__(self, host, port, ca=None, login=None):
+    def __init__(self, host, port, ca=None, login=None, topic="plant/sensor"):
+        self._topic = topic
         self._sent = []  # (packet id, value)
         self._due = 0.0
         self._confirmed = set()
@@ -45,7 +46,7 @@ class Sensor:
         def is_done():
             if time.monotonic() >= self._due:
                 self._due, value = time.monotonic() + PERIOD_S, f"reading {len(self._sent)}"
-                self._sent.append((self._client.publish("plant/sensor", value, qos=1).mid, value))
+                self._sent.append((self._client.publish(self._topic, value, qos=1).mid, value))
             return sum(number in self._confirmed for number, _ in self._sent[first:]) >= count
 
         wait_until(is_done, f"{count} acknowledgements")
