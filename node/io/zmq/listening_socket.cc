@@ -117,6 +117,7 @@ void ListeningSocket::detach(ConnectionNumber connection) {
     forget_endpoint(connections_.find(connection)->endpoint);
     connections_.remove(connection);
     widened_.erase(connection);
+    interrupted_.forget(connection);
     gate().on_dropped(connection);
 }
 
@@ -137,11 +138,12 @@ Received ListeningSocket::receive(ZmqInbound& message) {
     if (gate().has_news()) maintain();
     while (true) {
         const bool is_empty = is_router_ && !receive_frame(socket(), sender_);
-        const MessageSize size = is_empty ? MessageSize{} : receive_message(socket(), message);
+        MessageSize size = is_empty ? MessageSize{} : receive_message(socket(), message);
         if (size.frames == 0) {
             gate().on_drained();
             return Received::nothing;
         }
+        if (!join_frames(message, size)) continue;
         const auto* const from = is_router_ ? connections_.find(connection_named(sender())) : source_of(message);
         if (from == nullptr) continue;
         gate().on_taken(from->connection, size.bytes, size.frames, from->is_encrypted());
@@ -150,6 +152,18 @@ Received ListeningSocket::receive(ZmqInbound& message) {
         sender_principal_ = from->identity.principal;
         return size.frames == message.frames() ? Received::message : Received::too_many_frames;
     }
+}
+
+// False if the message is from a connection that has closed.
+bool ListeningSocket::join_frames(ZmqInbound& message, MessageSize& size) {
+    bool is_whole = interrupted_.empty();
+    const int first_fd = is_whole && message.frames() > 1 ? message.source_fd() : -1;
+    for (std::size_t i = 1; is_whole && i < message.frames(); ++i)
+        is_whole = zmq_msg_get(message.frame(i).handle(), ZMQ_SRCFD) == first_fd;
+    if (is_whole) return true;
+    const auto source = interrupted_.join(message, size, [this](const auto& frame) { return connection_of(frame); });
+    if (source && is_router_) sender_ = zmq::message_t(routing_id_of(*source));
+    return source.has_value();
 }
 
 // A new connection may have the descriptor of a closed one. libzmq reports that before the first message.

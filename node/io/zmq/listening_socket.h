@@ -19,6 +19,7 @@
 
 #include "node/io/zmq/connection_table.h"
 #include "node/io/zmq/gated_socket.h"
+#include "node/io/zmq/interrupted_messages.h"
 #include "node/io/zmq/zmq_message.h"
 
 namespace sedge::node {
@@ -91,6 +92,7 @@ class ListeningSocket : public GatedSocket {
     void attach(GateMailbox::Arrival arrival);
     void detach(ConnectionNumber connection);
     const ConnectionTable::Connection* source_of(const ZmqInbound& message);
+    bool join_frames(ZmqInbound& message, MessageSize& size);
     void report(std::uint64_t now_ms);
 
     const bool is_router_;
@@ -98,6 +100,7 @@ class ListeningSocket : public GatedSocket {
     const SocketSecurity security_;
     ConnectionTable connections_;
     std::set<ConnectionNumber> widened_;
+    InterruptedMessages interrupted_;
     zmq::message_t sender_;
     ConnectionNumber sender_connection_ = 0;
     Principal sender_principal_;

@@ -36,6 +36,7 @@ class ZmqInbound : public InboundMessage {
     bool is_from_req_socket() const;
     // libzmq's descriptor of the connection; -1 if it is not known. Before any frame is shared.
     int source_fd() const { return count_ == 0 ? -1 : zmq_msg_get(frames_[0].handle(), ZMQ_SRCFD); }
+    zmq::message_t& frame(std::size_t index) { return frames_[index]; }
 
     // Before any frame is shared: removes the first frames, or gives one frame a copy of other bytes.
     void drop_front(std::size_t frames);

@@ -245,3 +245,30 @@ TEST_CASE("another process cannot use the gate's inner socket", "[gate]") {
     CHECK(status == 0);
     CHECK(::accept(target->fd(), nullptr, nullptr) < 0);  // the gate did not dial for the child
 }
+
+TEST_CASE("frames that libzmq has mixed are joined by their connections") {
+    sedge::node::InterruptedMessages interrupted;
+    // A frame's first letter names its connection; x has closed.
+    const auto join = [&](std::initializer_list<std::string_view> frames) {
+        sedge::node::ZmqInbound message;
+        for (const std::string_view frame : frames) {
+            message.next_slot().rebuild(frame.data(), frame.size());
+            message.accept();
+        }
+        sedge::node::MessageSize size{message.total_bytes(), message.frames()};
+        interrupted.join(message, size, [](const zmq::message_t& frame) {
+            const auto letter = *frame.data<std::uint8_t>();
+            return letter == 'x' ? std::nullopt : std::optional<sedge::node::ConnectionNumber>(letter);
+        });
+        std::string joined;
+        for (std::size_t i = 0; i < message.frames(); ++i) joined += sedge::as_text(message.bytes(i));
+        CHECK(size.bytes == joined.size());
+        CHECK(size.frames == message.frames());
+        return joined;
+    };
+    CHECK(join({"a1", "b1", "b2"}) == "b1b2");
+    CHECK(join({"c1", "x1"}).empty());
+    CHECK(join({"a2", "a3"}) == "a1a2a3");
+    CHECK(join({"x1", "c2"}) == "c1c2");
+    CHECK(interrupted.empty());
+}
