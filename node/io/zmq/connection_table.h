@@ -52,7 +52,6 @@ class ConnectionTable {
     Connection* find(ConnectionNumber number);
     Connection* find_by_endpoint(const std::string& endpoint);
     Connection* find_by_fd(int fd);
-    bool has_unconnected() const { return by_fd_.size() != connections_.size(); }
     std::vector<ConnectionNumber> all() const;
     // Those that were added before `added_ms`, and that libzmq has not connected to or has no timer for.
     std::vector<ConnectionNumber> unconnected(std::uint64_t added_ms) const;

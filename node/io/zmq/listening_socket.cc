@@ -18,6 +18,8 @@ constexpr int kConnectionEnds = ZMQ_EVENT_DISCONNECTED | ZMQ_EVENT_CLOSED;
 constexpr std::uint64_t kCutOffLogIntervalMs = 10'000;
 // libzmq reports no event when it has no descriptor for a connection.
 constexpr std::uint64_t kAttachTimeoutMs = 10'000;
+// Without an interval for reconnecting, libzmq would remove a closed connection by itself.
+constexpr int kNeverMs = 100'000'000;
 // Linux doubles the size. The kernel's buffers are in no budget, so their number is bounded.
 constexpr int kWideInnerBytes = 512 << 10;
 constexpr std::size_t kMaxWidened = 8;
@@ -47,7 +49,7 @@ ListeningSocket::ListeningSocket(NetworkThread& network, zmq::context_t& context
       handshake_timeout_ms_(options.handshake_timeout_ms),
       security_(options.security),
       connections_(security_, gate(), std::move(admission)) {
-    socket().set(zmq::sockopt::reconnect_ivl, -1);
+    socket().set(zmq::sockopt::reconnect_ivl, kNeverMs);
 }
 
 ListeningSocket::~ListeningSocket() { gate().stop_listening(); }
@@ -114,10 +116,11 @@ void ListeningSocket::attach(GateMailbox::Arrival arrival) {
 }
 
 void ListeningSocket::detach(ConnectionNumber connection) {
+    while (is_router_ && read_ahead()) {  // it ends, because the gate gets no credit meanwhile
+    }
     forget_endpoint(connections_.find(connection)->endpoint);
     connections_.remove(connection);
     widened_.erase(connection);
-    interrupted_.forget(connection);
     gate().on_dropped(connection);
 }
 
@@ -134,17 +137,25 @@ void ListeningSocket::report(std::uint64_t now_ms) {
                             {"reason", now.last_cut_off_reason}});
 }
 
+bool ListeningSocket::has_input() { return (GatedSocket::has_input() && read_ahead()) || !ahead_.empty(); }
+
+// False if no message waits in libzmq.
+bool ListeningSocket::read_ahead() {
+    for (zmq::message_t frame; receive_frame(socket(), frame);) {
+        if (!ahead_.emplace_back(std::move(frame)).more()) return true;
+    }
+    return false;
+}
+
 Received ListeningSocket::receive(ZmqInbound& message) {
     if (gate().has_news()) maintain();
     while (true) {
-        const bool is_empty = is_router_ && !receive_frame(socket(), sender_);
-        MessageSize size = is_empty ? MessageSize{} : receive_message(socket(), message);
-        if (size.frames == 0) {
+        if (!receive_frame(socket(), sender_, &ahead_)) {
             gate().on_drained();
             return Received::nothing;
         }
-        if (!join_frames(message, size)) continue;
-        const auto* const from = is_router_ ? connections_.find(connection_named(sender())) : source_of(message);
+        const MessageSize size = receive_message(socket(), message, &ahead_);
+        const auto* const from = connections_.find(connection_named(sender()));
         if (from == nullptr) continue;
         gate().on_taken(from->connection, size.bytes, size.frames, from->is_encrypted());
         if (!from->may_send()) continue;
@@ -152,24 +163,6 @@ Received ListeningSocket::receive(ZmqInbound& message) {
         sender_principal_ = from->identity.principal;
         return size.frames == message.frames() ? Received::message : Received::too_many_frames;
     }
-}
-
-// False if the message is from a connection that has closed.
-bool ListeningSocket::join_frames(ZmqInbound& message, MessageSize& size) {
-    bool is_whole = interrupted_.empty();
-    const int first_fd = is_whole && message.frames() > 1 ? message.source_fd() : -1;
-    for (std::size_t i = 1; is_whole && i < message.frames(); ++i)
-        is_whole = zmq_msg_get(message.frame(i).handle(), ZMQ_SRCFD) == first_fd;
-    if (is_whole) return true;
-    const auto source = interrupted_.join(message, size, [this](const auto& frame) { return connection_of(frame); });
-    if (source && is_router_) sender_ = zmq::message_t(routing_id_of(*source));
-    return source.has_value();
-}
-
-// A new connection may have the descriptor of a closed one. libzmq reports that before the first message.
-const ConnectionTable::Connection* ListeningSocket::source_of(const ZmqInbound& message) {
-    if (connections_.has_unconnected()) handle_events();
-    return connections_.find_by_fd(message.source_fd());
 }
 
 void ListeningSocket::hold_until_sent(std::string_view routing_id, std::size_t large_frames,

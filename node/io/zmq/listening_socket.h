@@ -7,6 +7,11 @@
 //  - routing id (ZMQ_CONNECT_ROUTING_ID). A ROUTER then ignores the id that the peer claims, even inside a CURVE
 //    handshake. No peer can take over another's responses, or claim the id that libzmq would assign next, which makes
 //    libzmq abort.
+//
+// If libzmq removes a connection while a message is half read, its fair queue may go on with another connection: it
+// mixes their frames, or aborts. That needs a removed connection that the queue has not found empty yet. So
+//  - only detach() removes connections, and it reads all waiting messages first;
+//  - no call leaves a message half read, as a ROUTER's ZMQ_EVENTS would.
 #pragma once
 
 #include <cstdint>
@@ -19,7 +24,6 @@
 
 #include "node/io/zmq/connection_table.h"
 #include "node/io/zmq/gated_socket.h"
-#include "node/io/zmq/interrupted_messages.h"
 #include "node/io/zmq/zmq_message.h"
 
 namespace sedge::node {
@@ -46,10 +50,11 @@ class ListeningSocket : public GatedSocket {
     // Closes every connection, and goes on accepting new ones. False if there was none.
     bool hang_up_all();
 
-    // For a ROUTER, PULL or SUB: takes the next message, without a routing id. Calls maintain() when connections are
-    // waiting.
+    // For a ROUTER. libzmq's descriptor reports only changes, so call it before sleeping on fd().
+    bool has_input();
+    // For a ROUTER: takes the next message, without its routing id. Calls maintain() when connections are waiting.
     Received receive(ZmqInbound& message);
-    // Of the last message received. Only a ROUTER has a routing id.
+    // Of the last message received.
     std::string_view sender() const { return sender_.to_string_view(); }
     ConnectionNumber sender_connection() const { return sender_connection_; }
     const Principal& sender_principal() const { return sender_principal_; }
@@ -91,8 +96,7 @@ class ListeningSocket : public GatedSocket {
     void handle_events();
     void attach(GateMailbox::Arrival arrival);
     void detach(ConnectionNumber connection);
-    const ConnectionTable::Connection* source_of(const ZmqInbound& message);
-    bool join_frames(ZmqInbound& message, MessageSize& size);
+    bool read_ahead();
     void report(std::uint64_t now_ms);
 
     const bool is_router_;
@@ -100,7 +104,7 @@ class ListeningSocket : public GatedSocket {
     const SocketSecurity security_;
     ConnectionTable connections_;
     std::set<ConnectionNumber> widened_;
-    InterruptedMessages interrupted_;
+    FrameQueue ahead_;  // whole messages, which the gate still counts as queued
     zmq::message_t sender_;
     ConnectionNumber sender_connection_ = 0;
     Principal sender_principal_;

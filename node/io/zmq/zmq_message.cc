@@ -98,7 +98,12 @@ SharedBytes ZmqInbound::share(std::size_t frame) {
     return shared;
 }
 
-bool receive_frame(zmq::socket_t& socket, zmq::message_t& frame) {
+bool receive_frame(zmq::socket_t& socket, zmq::message_t& frame, FrameQueue* ahead) {
+    if (ahead != nullptr && !ahead->empty()) {
+        frame = std::move(ahead->front());
+        ahead->pop_front();
+        return true;
+    }
     while (true) {
         try {
             return socket.recv(frame, zmq::recv_flags::dontwait).has_value();
@@ -108,14 +113,14 @@ bool receive_frame(zmq::socket_t& socket, zmq::message_t& frame) {
     }
 }
 
-MessageSize receive_message(zmq::socket_t& socket, ZmqInbound& message) {
+MessageSize receive_message(zmq::socket_t& socket, ZmqInbound& message, FrameQueue* ahead) {
     message.clear();
     MessageSize size;
     zmq::message_t excess;
     for (bool more = true; more;) {
         const bool has_room = message.frames() < limits::kMaxFramesPerMessage;
         zmq::message_t& frame = has_room ? message.next_slot() : excess;
-        if (!receive_frame(socket, frame)) break;  // only before the first frame: libzmq delivers whole messages
+        if (!receive_frame(socket, frame, ahead)) break;  // only before the first frame: libzmq delivers whole messages
         more = frame.more();
         size.bytes += frame.size();
         ++size.frames;

@@ -4,6 +4,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <vector>
 #include <zmq.hpp>
@@ -34,9 +35,6 @@ class ZmqInbound : public InboundMessage {
     void accept();
     std::size_t total_bytes() const { return total_bytes_; }
     bool is_from_req_socket() const;
-    // libzmq's descriptor of the connection; -1 if it is not known. Before any frame is shared.
-    int source_fd() const { return count_ == 0 ? -1 : zmq_msg_get(frames_[0].handle(), ZMQ_SRCFD); }
-    zmq::message_t& frame(std::size_t index) { return frames_[index]; }
 
     // Before any frame is shared: removes the first frames, or gives one frame a copy of other bytes.
     void drop_front(std::size_t frames);
@@ -55,8 +53,11 @@ class ZmqInbound : public InboundMessage {
 
 // The functions below never block.
 
-// False if no frame is waiting.
-bool receive_frame(zmq::socket_t& socket, zmq::message_t& frame);
+// Frames that were taken from a socket before their turn.
+using FrameQueue = std::deque<zmq::message_t>;
+
+// False if no frame is waiting. The frames in `ahead` come first.
+bool receive_frame(zmq::socket_t& socket, zmq::message_t& frame, FrameQueue* ahead = nullptr);
 
 enum class Received : std::uint8_t { nothing, message, too_many_frames };
 struct MessageSize {
@@ -64,7 +65,7 @@ struct MessageSize {
 };
 // Receives the next message, or the rest of the current one, and returns its full size: no frames if none is waiting.
 // `message` keeps the first limits::kMaxFramesPerMessage frames.
-MessageSize receive_message(zmq::socket_t& socket, ZmqInbound& message);
+MessageSize receive_message(zmq::socket_t& socket, ZmqInbound& message, FrameQueue* ahead = nullptr);
 
 // Sends a header and a body as one message; false if the socket's queue is full. The body, and with `share_header` the
 // header, are sent without a copy. `receipt` is released, on any thread, once libzmq is done with those frames.

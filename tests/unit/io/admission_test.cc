@@ -85,11 +85,9 @@ struct AdmissionWorld {
 }  // namespace
 
 TEST_CASE_METHOD(AdmissionWorld, "each message carries the principal of its connection", "[admission]") {
-    const bool is_router = GENERATE(false, true);
-    listen(is_router ? zmq::socket_type::router : zmq::socket_type::pull);
-    const auto type = is_router ? zmq::socket_type::dealer : zmq::socket_type::push;
-    zmq::socket_t first = client(type, alice);
-    zmq::socket_t second = client(type, bob);
+    listen(zmq::socket_type::router);
+    zmq::socket_t first = client(zmq::socket_type::dealer, alice);
+    zmq::socket_t second = client(zmq::socket_type::dealer, bob);
     for (int i = 0; i < 10; ++i) {
         first.send(zmq::str_buffer("1"));
         second.send(zmq::str_buffer("2"));
@@ -102,9 +100,8 @@ TEST_CASE_METHOD(AdmissionWorld, "each message carries the principal of its conn
 
 TEST_CASE_METHOD(AdmissionWorld, "without the ZAP handler no message comes in", "[admission]") {
     admission.zap = nullptr;
-    const bool is_router = GENERATE(false, true);
-    listen(is_router ? zmq::socket_type::router : zmq::socket_type::pull);
-    zmq::socket_t sender = client(is_router ? zmq::socket_type::dealer : zmq::socket_type::push, alice);
+    listen(zmq::socket_type::router);
+    zmq::socket_t sender = client(zmq::socket_type::dealer, alice);
     sender.send(zmq::str_buffer("request"));
     CHECK(until([&] {
         REQUIRE(gated->receive(message) == Received::nothing);

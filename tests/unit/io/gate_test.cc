@@ -1,4 +1,5 @@
 // The gate in front of each kind of socket, with and without CURVE.
+#include <poll.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <sys/wait.h>
@@ -6,6 +7,7 @@
 
 #include <catch2/catch.hpp>
 #include <cstring>
+#include <deque>
 #include <map>
 #include <random>
 #include <string>
@@ -246,29 +248,31 @@ TEST_CASE("another process cannot use the gate's inner socket", "[gate]") {
     CHECK(::accept(target->fd(), nullptr, nullptr) < 0);  // the gate did not dial for the child
 }
 
-TEST_CASE("frames that libzmq has mixed are joined by their connections") {
-    sedge::node::InterruptedMessages interrupted;
-    // A frame's first letter names its connection; x has closed.
-    const auto join = [&](std::initializer_list<std::string_view> frames) {
-        sedge::node::ZmqInbound message;
-        for (const std::string_view frame : frames) {
-            message.next_slot().rebuild(frame.data(), frame.size());
-            message.accept();
-        }
-        sedge::node::MessageSize size{message.total_bytes(), message.frames()};
-        interrupted.join(message, size, [](const zmq::message_t& frame) {
-            const auto letter = *frame.data<std::uint8_t>();
-            return letter == 'x' ? std::nullopt : std::optional<sedge::node::ConnectionNumber>(letter);
-        });
-        std::string joined;
-        for (std::size_t i = 0; i < message.frames(); ++i) joined += sedge::as_text(message.bytes(i));
-        CHECK(size.bytes == joined.size());
-        CHECK(size.frames == message.frames());
-        return joined;
-    };
-    CHECK(join({"a1", "b1", "b2"}) == "b1b2");
-    CHECK(join({"c1", "x1"}).empty());
-    CHECK(join({"a2", "a3"}) == "a1a2a3");
-    CHECK(join({"x1", "c2"}) == "c1c2");
-    CHECK(interrupted.empty());
+TEST_CASE_METHOD(GateWorld, "a connection that closes does not interrupt the message of another", "[gate]") {
+    listen(zmq::socket_type::router);
+    std::deque<ZmqPeer> peers;
+    std::vector<ConnectionNumber> numbers;
+    for (int i = 0; i < 4; ++i) {
+        peers.emplace_back(address, "", options.security.keys).send({"hello"});
+        REQUIRE(receive());
+        numbers.push_back(gated->sender_connection());
+    }
+    REQUIRE(gated->receive(message) == Received::nothing);
+    // libzmq's fair queue now gets the four in this order.
+    for (std::size_t i = 0; i < peers.size(); ++i) {
+        peers[i].send({"head", std::to_string(i)});
+        pollfd notice{gated->fd(), POLLIN, 0};
+        REQUIRE(::poll(&notice, 1, ZmqPeer::kTimeoutMs) == 1);
+        REQUIRE(gated->has_input());
+    }
+    for (int i = 0; i < 3; ++i) REQUIRE(receive());
+
+    gated->disconnect(numbers[1]);
+    REQUIRE(until([&] { return gated->has_input() && gated->statistics().open == 3 && !gated->is_open(numbers[1]); }));
+    pollfd removal{gated->fd(), POLLIN, 0};
+    while (::poll(&removal, 1, 20) == 1) REQUIRE(gated->has_input());
+    REQUIRE(receive());
+    CHECK(gated->sender_connection() == numbers[3]);
+    REQUIRE(message.frames() == 2);
+    CHECK(as_text(message.bytes(1)) == "3");
 }
