@@ -15,9 +15,10 @@ from bench_node import Node
 package = Path(sedge.__file__).parent
 assert package.is_relative_to(sys.prefix), f"{package} is not the installed package"
 assert (package / "py.typed").exists()
-assert importlib.metadata.version("sedge") == sedge.__version__
+assert importlib.metadata.version("sedge-client") == sedge.__version__
 
-example = re.search(r"```python\n(.*?)```", importlib.metadata.metadata("sedge").get_payload(), re.DOTALL)[1]
+readme = importlib.metadata.metadata("sedge-client").get_payload()
+example = re.search(r"```python\n(.*?)```", readme, re.DOTALL)[1]
 with Node(os.environ["SEDGE_BIN"], sys.argv[1], "--segment-bytes", "16MB", "--data-in-memory", "true") as node:
     program = example.replace("127.0.0.1:7701", node.address).replace("records(timeout=1)", "poll(timeout=120)")
     output = subprocess.run([sys.executable, "-c", program], stdout=subprocess.PIPE, check=True, timeout=300).stdout
