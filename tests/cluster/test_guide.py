@@ -1,4 +1,4 @@
-"""The shell examples of each page of the guide, typed word for word by a reader who has installed Sedge."""
+"""The shell examples of the manual, typed word for word by a reader who has installed Sedge."""
 
 import re
 
@@ -6,31 +6,36 @@ import pytest
 
 from harness.examples import DEFAULT_PORT, ROOT, Reader, client_port, shell_blocks, starts_node
 
-GUIDE = ROOT / "docs/guide"
+DOCS = ROOT / "docs"
+GUIDE = sorted(f"guide/{page.name}" for page in DOCS.glob("guide/*.md"))
 # These start from empty machines, and have tests of their own.
-OTHER_PAGES = ("tutorial.md", "install.md")
+OTHER_PAGES = ("guide/devices.md", "guide/install.md")
+# The other pages of the reference show only the forms of commands, or have tests of their own.
+REFERENCE = [
+    f"reference/{name}.md" for name in ("backup", "examples", "groups", "links", "meshes", "recipes", "security")
+]
 
 # The blocks that are not typed: the page, a text that only this block has, and the reason.
 NOT_RUN = [
-    ("backup.md", "sudo tar", "needs the installed systemd service"),
-    ("databases.md", "follow.sh GROUP", "is a file; scripts/soak fleet runs it"),
-    ("databases.md", "psql", "needs PostgreSQL; scripts/soak fleet runs it"),
-    ("databases.md", "INFLUX_URL", "needs InfluxDB; scripts/soak fleet runs it"),
-    ("from-mosquitto.md", "/etc/mosquitto", "needs the files of an installed Mosquitto"),
-    ("operations.md", "--new-identity", "needs the installed systemd service"),
-    ("operations.md", "force-quorum", "is rejected unless a mesh has lost its majority"),
-    ("recipes.md", "cryptsetup", "erases a partition, and needs the kernel's device mapper"),
-    ("uplinks.md", "kafka-acls.sh", "needs a Kafka cluster and its tools"),
-    ("zeromq.md", "npm install", "needs Node.js; scripts/test_languages runs these programs"),
+    ("guide/mqtt.md", "/etc/mosquitto", "needs the files of an installed Mosquitto"),
+    ("guide/operations.md", "force-quorum", "is rejected unless a mesh has lost its majority"),
+    ("guide/zeromq.md", "npm install", "needs Node.js; scripts/test_languages runs these programs"),
+    ("reference/backup.md", "sudo tar", "needs the installed systemd service"),
+    ("reference/links.md", "kafka-acls.sh", "needs a Kafka cluster and its tools"),
+    ("reference/meshes.md", "--new-identity", "needs the installed systemd service"),
+    ("reference/recipes.md", "follow.sh GROUP", "is a file; scripts/soak fleet runs it"),
+    ("reference/recipes.md", "psql", "needs PostgreSQL; scripts/soak fleet runs it"),
+    ("reference/recipes.md", "INFLUX_URL", "needs InfluxDB; scripts/soak fleet runs it"),
+    ("reference/recipes.md", "cryptsetup", "erases a partition, and needs the kernel's device mapper"),
 ]
 
 
 def blocks_to_run(page):
     left_out = [text for name, text, _ in NOT_RUN if name == page]
-    return [block for block in shell_blocks(GUIDE / page) if not any(text in block for text in left_out)]
+    return [block for block in shell_blocks(DOCS / page) if not any(text in block for text in left_out)]
 
 
-PAGES = sorted(page.name for page in GUIDE.glob("*.md") if page.name not in OTHER_PAGES and blocks_to_run(page.name))
+PAGES = [page for page in GUIDE if page not in OTHER_PAGES and blocks_to_run(page)] + REFERENCE
 
 
 @pytest.fixture
@@ -80,16 +85,16 @@ def test_a_right_example_passes(reader):
 
 def test_each_reason_excuses_one_block():
     for page, text, reason in NOT_RUN:
-        assert reason and sum(text in block for block in shell_blocks(GUIDE / page)) == 1, (page, text)
+        assert reason and sum(text in block for block in shell_blocks(DOCS / page)) == 1, (page, text)
 
 
 def test_only_the_page_on_installing_needs_the_checkout():
     path_in_checkout = re.compile(r"(?<![\w/.-])(?:\./|\$PWD/)?(?:scripts|build|client|node|schema|tests)/\S*")
     found = [
-        (page.name, path)
-        for page in GUIDE.glob("*.md")
-        if page.name != "install.md"
-        for block in shell_blocks(page)
+        (page, path)
+        for page in GUIDE + REFERENCE
+        if page != "guide/install.md"
+        for block in shell_blocks(DOCS / page)
         for path in path_in_checkout.findall(block)
     ]
     assert not found

@@ -56,8 +56,8 @@ def test_the_test_command_exists(terminal):
 
 
 def test_first_python_program(own_network, reader):
-    page = ROOT / "docs/guide/clients.md"
-    [program] = re.findall(r"^```python\n(.*?)^```$", page.read_text(), re.DOTALL | re.MULTILINE)
+    page = ROOT / "docs/guide/programs.md"
+    program, *_ = re.findall(r"^```python\n(.*?)^```$", page.read_text(), re.DOTALL | re.MULTILINE)
     (reader.folder / "first.py").write_text(program)
     reader.follow([shell_blocks(page)[0], 'python3 first.py  # prints "0"\n'])
 

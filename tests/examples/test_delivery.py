@@ -1,4 +1,4 @@
-"""The examples of docs/guide/delivery.md. `scripts/soak semantics` runs the first three under faults."""
+"""The examples of docs/guide/programs.md. `scripts/soak semantics` runs the first three under faults."""
 
 import contextlib
 import json

@@ -129,8 +129,8 @@ def test_completions_are_where_the_shells_look(system):
 
 def test_first_cpp_program_of_the_guide(system):
     system.install("/packages/libsedge-dev_*.deb")
-    as_user(system, code_block("docs/guide/clients.md", "sedge topic create"))
-    system.write("/home/operator1/main.cc", code_block("docs/guide/clients.md", "#include <sedge/sedge.h>"))
+    as_user(system, code_block("docs/guide/programs.md", "sedge topic create"))
+    system.write("/home/operator1/main.cc", code_block("docs/guide/programs.md", "#include <sedge/sedge.h>"))
     # Debian 12 has no GCC 16, so this machine compiles the program with the installed files.
     flags = system.sh("pkg-config --cflags --libs sedge").split()
     folders = [f"-I{system.file('/usr/include')}", f"-L{system.file('/usr/lib')}"]

@@ -97,7 +97,7 @@ def check_power_cut(machines, net):
 
 
 def test_tutorial(machines, net, tarball):
-    laptop, blocks = machines["laptop"], shell_blocks(PROJECT / "docs/guide/tutorial.md")
+    laptop, blocks = machines["laptop"], shell_blocks(PROJECT / "docs/guide/devices.md")
     shutil.copy(tarball, laptop.file("/home/operator1"))
     commands = [command for block in blocks for command in commands_of(block)]
     screens = laptop.sh("cd\n" + f"echo {END}\n".join(commands), **USER).split(END + "\n")

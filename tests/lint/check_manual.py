@@ -15,7 +15,6 @@ URL = re.compile(r"https?://\S+")
 HISTORICAL = ("tests/compat/", "tests/lint/released_files.list")
 LINK = re.compile(r"\]\(([^)\s]+)[^)]*\)")
 FOR_USERS = ("README.md", "docs/README.md", "docs/guide/", "docs/reference/")
-UPGRADING = ROOT / "docs/guide/upgrading.md"
 # A bare 0.1 or 0.2 may be a figure, so the word before or after it identifies a release.
 OLD_RELEASE = r"0\.[12](?![.,]?\d)"
 BEFORE_A_RELEASE = r"releases?|versions?|sedge|runs?|needs?|than|since|before|under|from|for|of|to"
@@ -24,7 +23,7 @@ WORDING = (
     (r"\bwith(?:out)?\s+keys\b", 'call a node or mesh "secured" or "open", and say that records "have no key"'),
     (
         rf"\b(?:{BEFORE_A_RELEASE})\s+{OLD_RELEASE}(?!{UNIT})|\b{OLD_RELEASE}\s+(?:or\s+later|node|client|program)",
-        f"move remarks about earlier releases to {name_of(UPGRADING)}",
+        "move remarks about earlier releases to the changelog",
     ),
 )
 
@@ -84,7 +83,7 @@ def check_contents(complaints, pages):
 def check_wording(complaints, pages):
     """A phrase counts also if a line break or a link divides it."""
     for page in pages:
-        if not name_of(page).startswith(FOR_USERS) or page == UPGRADING:
+        if not name_of(page).startswith(FOR_USERS):
             continue
         text = LINK.sub("", page.read_text()).replace("[", "")
         for pattern, advice in WORDING:

@@ -24,6 +24,6 @@ flags=$(PKG_CONFIG_PATH="$pc_dir" pkg-config --cflags --libs sedge)
 "$scratch/by_pkg_config"
 
 # The guide's first program builds, too.
-sed -n '/^```cpp$/,/^```$/{//!p}' "$here/../../docs/guide/clients.md" > "$scratch/app/first.cc"
+sed -n '/^```cpp$/,/^```$/{//!p}' "$here/../../docs/guide/programs.md" > "$scratch/app/first.cc"
 # shellcheck disable=SC2086
 "$compiler" -std=c++20 "$scratch/app/first.cc" $flags -o "$scratch/first"

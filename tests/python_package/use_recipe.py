@@ -17,12 +17,12 @@ def block_with(page, text):
 
 
 programs, folder = Path(os.environ["SEDGE_BIN"]).resolve(), sys.argv[1]
-commands = block_with("docs/guide/recipes.md", "> rooms.jsonl")
+commands = block_with("docs/reference/recipes.md", "> rooms.jsonl")
 with Node(programs, folder, "--segment-bytes", "16MB", "--data-in-memory", "true") as node:
     environment = {"PATH": f"{programs}:{os.environ['PATH']}", "SEDGE_NODES": node.address}
     subprocess.check_output(["bash", "-e", "-c", commands], cwd=folder, env=environment, timeout=300)
 
-recipe = block_with("docs/guide/recipes.md", "import pandas")
+recipe = block_with("docs/reference/recipes.md", "import pandas")
 printed = subprocess.check_output([sys.executable, "-c", recipe], cwd=folder, text=True, timeout=300).splitlines()
 assert printed and printed == re.findall(r'# prints "([^"]+)"', recipe), printed
 print("the recipe works")

@@ -1,4 +1,4 @@
-// `sedge backup` and `sedge restore` as functions (docs/guide/backup.md). Each returns an ExitCode.
+// `sedge backup` and `sedge restore` as functions (docs/reference/backup.md). Each returns an ExitCode.
 #pragma once
 
 #include <cstdint>

@@ -15,7 +15,7 @@ std::string steps_to_secure(const WrittenKeyPair& mesh, const WrittenKeyPair& ad
            "\nThen work as the admin:\n  export SEDGE_MESH_KEY=" + key_path_word(mesh.public_file) +
            " SEDGE_IDENTITY=" + key_path_word(admin.secret_file) +
            "\n  sedge user add NAME --out DIR\n  sedge acl allow NAME write --topic TOPIC\n"
-           "To secure a mesh that is running, see docs/guide/security.md.\n";
+           "To secure a mesh that is running, see docs/reference/security.md.\n";
 }
 
 std::string steps_to_replace(const std::string& name, const WrittenKeyPair& pair) {

@@ -1,4 +1,4 @@
-// What a node demands of a client of HTTP, Kafka or MQTT before any user is known (docs/guide/security.md). Pure.
+// What a node demands of a client of HTTP, Kafka or MQTT before any user is known (docs/reference/security.md). Pure.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// Runs the links that the core assigns to this node (docs/guide/links.md). To the event loop, the link engine is a
+// Runs the links that the core assigns to this node (docs/reference/links.md). To the event loop, the link engine is a
 // client that sends native requests. The port has no thread or socket until the node gets a link. Event loop only.
 #pragma once
 

@@ -1,4 +1,4 @@
-"""The two rolling procedures of docs/guide/security.md, under load: securing a mesh, and replacing its key."""
+"""The two rolling procedures of docs/reference/security.md, under load: securing a mesh, and replacing its key."""
 
 import random
 from types import SimpleNamespace

@@ -1,4 +1,4 @@
-"""PostgreSQL and InfluxDB on loopback, and the guide's scripts that load a hub's readings into them."""
+"""PostgreSQL and InfluxDB on loopback, and the manual's scripts that load a hub's readings into them."""
 
 import contextlib
 import json
@@ -22,9 +22,8 @@ class Database:
     def __init__(self, name, hub):
         self.name, self.port, self.processes = name, free_base_port(), {}
         self.folder = Path(tempfile.mkdtemp(prefix="sedge-database-"))
-        for file, text in zip(
-            ("follow", "postgresql", "influxdb"), shell_blocks(ROOT / "docs/guide/databases.md"), strict=True
-        ):
+        scripts = [block for block in shell_blocks(ROOT / "docs/reference/recipes.md") if block.startswith("#!")]
+        for file, text in zip(("follow", "postgresql", "influxdb"), scripts, strict=True):
             (self.folder / f"{file}.sh").write_text(text)
             (self.folder / f"{file}.sh").chmod(0o755)
         self.environment = os.environ | {

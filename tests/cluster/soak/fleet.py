@@ -1,4 +1,4 @@
-"""Forty secured sites are made from one file. One is replaced, one restored and one grown, while the guide's loaders
+"""Forty secured sites are made from one file. One is replaced, one restored and one grown, while the manual's loaders
 and their databases are killed. Each reading is in each database once, and no device gets a command twice."""
 
 import contextlib

@@ -16,7 +16,7 @@ from ..site import Site
 VERSION = "1.41.0"
 PROGRAM = CACHE / f"telegraf-{VERSION}/telegraf"
 PLUGINS = "inputs.mqtt_consumer,parsers.value,outputs.file,serializers.influx"
-# The input is that of docs/guide/mqtt.md. Telegraf acknowledges a reading only after the flush that writes it.
+# The input is that of docs/reference/recipes.md. Telegraf acknowledges a reading only after the flush that writes it.
 CONFIG = """
 [agent]
 {agent}
