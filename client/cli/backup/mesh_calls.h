@@ -34,6 +34,10 @@ class MeshCalls final : private Connection::Worker {
 
     // An empty topic: any node may serve the request.
     Reply call(const PartitionAddress& to, const RequestBody& request, const SharedBytes& payload = {});
+    // Requests that any node may serve, many at a time.
+    std::vector<Reply> call_all(const std::vector<RequestBody>& requests) {
+        return connection_.call_all_until(requests, patience_ms_);
+    }
     // The end is the last stable offset.
     Result<Offset> offset_of(const PartitionAddress& to, ListOffsetsRequest::At at);
     // Committed batches, as they are stored.

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <chrono>
 #include <map>
+#include <ranges>
 #include <thread>
 
 #include "client/admin.h"
@@ -35,7 +36,11 @@ class MqttMessages {
           producer_(context.connect_options(), {.delivery_timeout_ms = context.timeout_ms}) {}
 
     // Creates the topic if it is missing.
-    Result<std::string> topic_for(const std::string& name, bool retain);
+    Result<std::string> topic_for(const std::string& name, bool retain) {
+        return topic_in(mesh_.call({}, FindMqttTopicRequest{name, retain}));
+    }
+    // The same for each message of listing(), in its order. It ends at a failure other than a refusal.
+    std::vector<Result<std::string>> topics_of_listed();
     std::future<Delivery> send(const std::string& topic, const std::string& name, std::string_view value, bool retain,
                                std::uint64_t expiry_s = 0);
     // Of a message in the topic that sites pull.
@@ -51,6 +56,7 @@ class MqttMessages {
     bool await_transactions(const std::string& filter);
 
   private:
+    Result<std::string> topic_in(const Reply& reply);
     std::vector<std::string> topics_reached_by(const std::string& filter);
 
     const Context& context_;
@@ -61,8 +67,21 @@ class MqttMessages {
     const std::uint64_t timestamp_ms_ = unix_time_ms();
 };
 
-Result<std::string> MqttMessages::topic_for(const std::string& name, bool retain) {
-    const Reply reply = mesh_.call({}, FindMqttTopicRequest{name, retain});
+std::vector<Result<std::string>> MqttMessages::topics_of_listed() {
+    constexpr std::ptrdiff_t kAtOnce = 1'024;
+    std::vector<Result<std::string>> topics;
+    for (const auto& names : listing_.messages() | std::views::keys | std::views::chunk(kAtOnce)) {
+        std::vector<RequestBody> requests;
+        for (const std::string& name : names) requests.emplace_back(FindMqttTopicRequest{name, true});
+        for (const Reply& reply : mesh_.call_all(requests)) {
+            topics.push_back(topic_in(reply));
+            if (!topics.back().ok() && topics.back().status().code != ErrorCode::not_authorized) return topics;
+        }
+    }
+    return topics;
+}
+
+Result<std::string> MqttMessages::topic_in(const Reply& reply) {
     if (!reply.status.ok()) return reply.status;
     const auto& found = std::get<FindMqttTopicResponse>(reply.body);
     if (found.exists) return found.topic;
@@ -265,8 +284,8 @@ int mqtt_retained_clear(const Context& context, const MqttArguments& arguments) 
     std::vector<std::string> cleared, refused;
     std::vector<std::future<Delivery>> deliveries;
     Status refusal;
-    for (const auto& [name, each] : messages.listing().messages()) {
-        const Result<std::string> topic = messages.topic_for(name, true);
+    const std::vector<Result<std::string>> topics = messages.topics_of_listed();
+    for (const auto& [name, topic] : std::views::zip(messages.listing().messages() | std::views::keys, topics)) {
         if (topic.ok()) {
             deliveries.push_back(messages.send(*topic, name, "", true));
         } else if (topic.status().code == ErrorCode::not_authorized) {
