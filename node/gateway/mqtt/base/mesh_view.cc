@@ -276,9 +276,10 @@ std::vector<MappedTopic*> MeshView::topics_of(const Routes::Rules& rules) {
 }
 
 std::vector<MappedTopic*> MeshView::existing_topics() {
-    Routes::Rules all = routes_.rules();
-    for (const Routes::Rules& rules : routes_.other_rules()) all.insert(all.end(), rules.begin(), rules.end());
-    std::vector<MappedTopic*> topics = topics_of(all);
+    std::vector<MappedTopic*> topics = topics_of(routes_.rules());
+    for (const std::string_view name : routes_.indexed_other_rules().topics()) {
+        if (MappedTopic* topic = &follow(name); !std::ranges::contains(topics, topic)) topics.push_back(topic);
+    }
     std::erase_if(topics, [](const MappedTopic* topic) { return !topic->exists(); });
     return topics;
 }
@@ -300,11 +301,9 @@ std::vector<MappedTopic*> MeshView::own_topics_of_filter(std::string_view filter
 // A topic that only other rules name counts unless it is known to be missing.
 std::vector<MappedTopic*> MeshView::topics_of_filter(std::string_view filter) {
     std::vector<MappedTopic*> result = own_topics_of_filter(filter);
-    for (const Routes::Rules& rules : routes_.other_rules()) {
-        for (const std::string_view name : topics_for_filter(rules, filter)) {
-            MappedTopic* topic = &follow(name);
-            if (topic->seen_id_tag() != 0U && std::ranges::count(result, topic) == 0) result.push_back(topic);
-        }
+    for (const auto& [name, list] : routes_.indexed_other_rules().topics_for(filter)) {
+        MappedTopic* topic = &follow(name);
+        if (topic->seen_id_tag() != 0U && std::ranges::count(result, topic) == 0) result.push_back(topic);
     }
     return result;
 }
@@ -325,10 +324,8 @@ void MeshView::follow_routes() {
         for (const TopicOffsets& ends : each.seam.ends) follow(ends.topic).on_named(ends.tag);
     }
     std::vector<const MappedTopic*> existing;
-    for (const Routes::Rules& rules : routes_.other_rules()) {
-        for (const MappedTopic* topic : topics_of(rules)) {
-            if (topic->seen_id_tag() != 0U) existing.push_back(topic);
-        }
+    for (const std::string_view name : routes_.indexed_other_rules().topics()) {
+        if (const MappedTopic* topic = &follow(name); topic->seen_id_tag() != 0U) existing.push_back(topic);
     }
     if (std::exchange(existing_others_, std::move(existing)) != existing_others_) routes_.touch();
     followed_version_ = routes_.version();

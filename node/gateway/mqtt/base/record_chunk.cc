@@ -18,6 +18,7 @@ constexpr std::uint32_t kChunkFetchBytes = 256U << 10;
 constexpr std::size_t kMaxChunkRecords = 16'384;
 constexpr std::size_t kMaxChunkBytes = 2U << 20;
 constexpr std::size_t kRecordsPerSearchStep = 8;
+constexpr std::size_t kFreeSearchSteps = 4;
 
 std::uint64_t hash_of_partition(RecordOrigin origin) {
     origin.offset = {};
@@ -86,23 +87,28 @@ std::span<const ChunkRecord> RecordChunk::records_from(Offset offset) const {
     return {std::ranges::lower_bound(records_, offset, {}, &ChunkRecord::offset), records_.end()};
 }
 
-bool RecordChunk::may_match(std::string_view filter) const {
-    if (filter == "#") return true;
-    if (sorted_topics_.size() != records_.size()) {
-        sorted_topics_.reserve(records_.size());
-        for (const ChunkRecord& each : records_) sorted_topics_.push_back(each.message.topic);
-        std::ranges::sort(sorted_topics_);
+bool RecordChunk::find(std::string_view filter, Offset offset, std::vector<const ChunkRecord*>& found) const {
+    if (filter == "#") return false;
+    const auto topic_of = [](const ChunkRecord* record) { return record->message.topic; };
+    if (by_topic_.size() != records_.size()) {
+        by_topic_.reserve(records_.size());
+        for (const ChunkRecord& each : records_) by_topic_.push_back(&each);
+        std::ranges::sort(by_topic_, {}, topic_of);
     }
-    if (!has_wildcard(filter)) return std::ranges::binary_search(sorted_topics_, filter);
-    auto each = sorted_topics_.begin();
-    // A search that has to try so many names saves nothing.
-    for (std::size_t steps = records_.size() / kRecordsPerSearchStep + 2; each != sorted_topics_.end(); --steps) {
-        if (steps == 0 || matches(filter, *each)) return true;
-        const std::optional<std::string> name = next_possible_match(filter, *each);
+    auto each = has_wildcard(filter) ? by_topic_.begin() : std::ranges::lower_bound(by_topic_, filter, {}, topic_of);
+    for (std::size_t steps = records_.size() / kRecordsPerSearchStep + kFreeSearchSteps; each != by_topic_.end();
+         --steps) {
+        if (steps == 0) return false;
+        if (matches(filter, topic_of(*each))) {
+            if ((*each)->offset >= offset) found.push_back(*each);
+            ++each;
+            continue;
+        }
+        const auto name = has_wildcard(filter) ? next_possible_match(filter, topic_of(*each)) : std::nullopt;
         if (!name) break;
-        each = std::lower_bound(each, sorted_topics_.end(), *name);
+        each = std::ranges::lower_bound(each, by_topic_.end(), std::string_view(*name), {}, topic_of);
     }
-    return false;
+    return true;
 }
 
 }  // namespace sedge::gateway::mqtt

@@ -63,8 +63,9 @@ class RecordChunk {
         }
         return std::erase_if(records_, [](const ChunkRecord& each) { return each.message.topic.empty(); });
     }
-    // False only if no record's topic matches the filter. Many sessions pass over the same chunk, so it is indexed.
-    bool may_match(std::string_view filter) const;
+    // Appends the records from `offset` on whose topics match the filter, in no order. Returns false if the search
+    // would cost more than reading all records. Many sessions pass over the same chunk, so it is indexed.
+    bool find(std::string_view filter, Offset offset, std::vector<const ChunkRecord*>& found) const;
 
   private:
     bool is_full() const;
@@ -79,7 +80,7 @@ class RecordChunk {
     std::vector<ChunkRecord> records_;
     std::vector<SharedBytes> memory_;
     std::list<std::string> names_;
-    mutable std::vector<std::string_view> sorted_topics_;  // built by the first may_match()
+    mutable std::vector<const ChunkRecord*> by_topic_;  // built by the first find()
 };
 
 }  // namespace sedge::gateway::mqtt

@@ -74,6 +74,7 @@ void Routes::rebuild() {
     const auto add = [this](std::vector<Rules>& lists, const Rules& rules) {
         if (rules != rules_ && std::ranges::count(lists, rules) == 0) lists.push_back(rules);
     };
+    indexes_.reset();
     writers_ = listed_;
     in_use_.clear();
     if (listed_.empty()) {
@@ -92,6 +93,20 @@ void Routes::rebuild() {
         add(others_, each.seam.rules);
     }
     ++version_;
+}
+
+const Routes::Indexes& Routes::indexes() const {
+    if (indexes_) return *indexes_;
+    Indexes& made = indexes_.emplace();
+    for (const Rules& rules : others_) made.others.add(rules);
+    for (const StoredSeam& each : seams_) {
+        for (SeamRules* list : {&made.own_seams, &made.all_seams}) {
+            if (each.has_expired || (list == &made.own_seams && is_restored_seam(each))) continue;
+            list->rules.add(each.seam.rules);
+            list->seams.push_back(&each.seam);
+        }
+    }
+    return made;
 }
 
 // The last rules of a node that has gone count up to the newest seam.
@@ -117,12 +132,17 @@ bool Routes::has_moved_from(std::string_view topic, std::string_view name) const
 const std::vector<TopicOffsets>* Routes::first_ends_for(std::string_view topic,
                                                         std::span<const std::string_view> filters,
                                                         bool with_restored) const {
-    const auto first = std::ranges::find_if(seams_, [&](const StoredSeam& each) {
-        if (each.has_expired || (is_restored_seam(each) && !with_restored)) return false;
-        return std::ranges::any_of(filters,
-                                   [&](std::string_view filter) { return may_hold(each.seam.rules, topic, filter); });
-    });
-    return first == seams_.end() ? nullptr : &first->seam.ends;
+    const SeamRules& list = with_restored ? indexes().all_seams : indexes().own_seams;
+    auto first = list.seams.end();
+    for (const std::string_view filter : filters) {
+        for (const auto& [name, number] : list.rules.topics_for(filter)) {
+            if (name == topic) first = std::min(first, list.seams.begin() + static_cast<std::ptrdiff_t>(number));
+        }
+        if (!overlaps(filter, std::string(topic) + "/#")) continue;
+        first =
+            std::find_if(list.seams.begin(), first, [&](const Seam* each) { return names_topic(each->rules, topic); });
+    }
+    return first == list.seams.end() ? nullptr : &(*first)->ends;
 }
 
 }  // namespace sedge::gateway::mqtt

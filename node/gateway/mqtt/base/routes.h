@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "node/gateway/mqtt/base/rule_lists.h"
 #include "node/gateway/mqtt/codec/packets.h"
 #include "schema/mqtt/mqtt_rule.h"
 #include "schema/mqtt/session_record.h"
@@ -37,6 +38,8 @@ class Routes {
     using IsBefore = std::function<bool(const std::vector<TopicOffsets>&)>;
 
     explicit Routes(Rules rules) : rules_(std::move(rules)) { rebuild(); }
+    Routes(const Routes&) = delete;
+    Routes& operator=(const Routes&) = delete;
 
     const Rules& rules() const { return rules_; }
     // In the order of their log, but the restored ones first.
@@ -56,6 +59,7 @@ class Routes {
 
     // The rules other than rules() under which a message may lie, each list once.
     const std::vector<Rules>& other_rules() const { return others_; }
+    const RuleLists& indexed_other_rules() const { return indexes().others; }
     // Whether some node may have put a message with this MQTT topic into `topic`, at the record's offset.
     bool has_led_to(std::string_view topic, std::string_view name, const IsBefore& is_before) const;
     // Whether a change of rules has taken this MQTT topic from `topic`.
@@ -65,13 +69,24 @@ class Routes {
                                                     bool with_restored) const;
 
   private:
+    struct SeamRules {
+        RuleLists rules;
+        std::vector<const Seam*> seams;  // one for each list
+    };
+    struct Indexes {
+        RuleLists others;
+        SeamRules own_seams, all_seams;
+    };
+
     void rebuild();
+    const Indexes& indexes() const;
 
     Rules rules_;
     std::vector<StoredSeam> seams_;
     Names listed_, writers_;
     std::vector<Rules> others_;
-    std::vector<Rules> in_use_;  // by some writer
+    std::vector<Rules> in_use_;               // by some writer
+    mutable std::optional<Indexes> indexes_;  // not before they are needed, since seams are loaded one by one
     std::uint64_t version_ = 1;
 };
 

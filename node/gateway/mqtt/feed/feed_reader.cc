@@ -8,6 +8,18 @@ namespace {
 
 constexpr std::size_t kMaxLookedUpFilters = 64;
 
+// In the order of the log. Nothing if looking them up would cost more than offering all records.
+std::optional<std::vector<const ChunkRecord*>> find_matching(const RecordChunk& chunk,
+                                                             std::span<const std::string_view> filters, Offset from) {
+    std::vector<const ChunkRecord*> found;
+    if (filters.size() > kMaxLookedUpFilters ||
+        !std::ranges::all_of(filters, [&](std::string_view filter) { return chunk.find(filter, from, found); }))
+        return std::nullopt;
+    std::ranges::sort(found);
+    found.erase(std::ranges::unique(found).begin(), found.end());
+    return found;
+}
+
 }  // namespace
 
 bool RecordPlace::is_before(const std::vector<TopicOffsets>& list) const {
@@ -417,17 +429,18 @@ bool FeedReader::catch_up(Attachment& attachment, PartitionIndex partition) {
         const RecordChunk* chunk = feed.chunk_at(partition, cursor.next, task_.number());
         if (chunk == nullptr) return true;
         cursor.epoch = std::max(cursor.epoch, chunk->last_epoch());  // the chunk may reach beyond the feed
-        // With many filters, looking each one up would cost more than offering the records.
-        if (filters_.size() > kMaxLookedUpFilters ||
-            std::ranges::any_of(filters_, [&](std::string_view filter) { return chunk->may_match(filter); })) {
-            for (const ChunkRecord& record : chunk->records_from(cursor.next)) {
-                cursor.next = record.offset;
-                if (record.offset >= limit) return true;
-                const RecordPlace place{&feed, feed.tag(), partition, record.offset, record.epoch};
-                if (!target_.offer(record.message, place, is_backlog(attachment, partition, record))) return false;
-            }
-        }
-        cursor.next = chunk->end();
+        const auto take = [&](const ChunkRecord& record) {
+            cursor.next = std::min(record.offset, limit);
+            const RecordPlace place{&feed, feed.tag(), partition, record.offset, record.epoch};
+            return record.offset < limit &&
+                   target_.offer(record.message, place, is_backlog(attachment, partition, record));
+        };
+        const auto matching = find_matching(*chunk, filters_, cursor.next);
+        const bool has_taken_all = matching
+                                       ? std::ranges::all_of(*matching, take, [](auto* each) -> auto& { return *each; })
+                                       : std::ranges::all_of(chunk->records_from(cursor.next), take);
+        if (!has_taken_all) return cursor.next >= limit;
+        cursor.next = std::min(chunk->end(), limit);
     }
     cursor.is_live = true;
     return true;

@@ -44,11 +44,7 @@ bool MqttFeeds::has_read_seams(std::optional<LogTail::SyncTicket>& sync) {
 
 bool MqttFeeds::seems_missing(std::string_view topic) {
     const MappedTopic* mapped = mesh_.find(topic);
-    const auto names_it = [&](const Routes::Rules& rules) {
-        return std::ranges::count(rules, topic, &MqttRule::topic) > 0;
-    };
-    return mapped != nullptr && mapped->seen_id_tag() == 0U &&
-           std::ranges::any_of(mesh_.routes().other_rules(), names_it);
+    return mapped != nullptr && mapped->seen_id_tag() == 0U && mesh_.routes().indexed_other_rules().names(topic);
 }
 
 void MqttFeeds::dispatch(TopicFeed& feed, PartitionIndex partition, const RecordChunk& chunk) {

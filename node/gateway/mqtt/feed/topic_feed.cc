@@ -9,6 +9,9 @@ namespace sedge::gateway::mqtt {
 namespace {
 
 constexpr std::uint32_t kLiveWaitMs = 5'000;
+// Between loads, while readers keep arriving. Returning clients then gather, and share the next pass over the
+// log. Without it each would wait for the loads of those before it, and then need its own.
+constexpr std::uint64_t kLoadRestMs = 20;
 constexpr std::size_t kMaxEpochStarts = 64;
 
 }  // namespace
@@ -87,6 +90,7 @@ void TopicFeed::start_live(Partition& partition, Offset offset, Epoch epoch) {
 }
 
 void TopicFeed::add_reader(const TopicOffsets& starts) {
+    ++arrivals_;
     if (readers_++ > 0) return;
     has_synced_ = false;
     for (Partition& partition : partitions_) {
@@ -250,6 +254,8 @@ void TopicFeed::release_chunks(Partition& partition) {
     if (partition.loaded_chunk && may_release(*partition.loaded_chunk)) {
         const RecordChunk& chunk = cache_.add(partition.log, release(partition, std::move(partition.loaded_chunk)));
         wake_wanted(partition, chunk.begin(), chunk.end());
+        if (std::exchange(partition.arrivals_at_load, arrivals_) != arrivals_)
+            partition.next_load_ms = context_.now_ms() + kLoadRestMs;
     }
 }
 
@@ -351,7 +357,8 @@ bool TopicFeed::has_lost(PartitionIndex partition, Offset offset) const {
 // Every other load is for the lowest offset. Those readers catch up with the ones ahead, and share their loads from
 // there on. The other loads go round, so that no reader starves.
 void TopicFeed::poll_load(Partition& partition) {
-    if (partition.load.is_pending() || partition.loaded_chunk || !context_.is_due(partition.load.retry().due_ms()))
+    if (partition.load.is_pending() || partition.loaded_chunk ||
+        !context_.is_due(std::max(partition.next_load_ms, partition.load.retry().due_ms())))
         return;
     Offset from = partition.wanted.begin()->first;
     partition.loads_lowest = !partition.loads_lowest;

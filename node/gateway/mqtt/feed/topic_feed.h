@@ -126,6 +126,8 @@ class TopicFeed {
         LogHistory history;
         bool loads_lowest = false;
         Offset last_loaded{};
+        std::uint64_t next_load_ms = 0;
+        std::uint64_t arrivals_at_load = 0;
         std::set<std::pair<Offset, TaskNumber>> wanted;
         PartitionFetcher live;  // it stands behind live_chunk
         PartitionFetcher load;
@@ -175,6 +177,7 @@ class TopicFeed {
     std::uint32_t generation_ = 0;
     ByPartition<Partition, std::deque<Partition>> partitions_;
     std::size_t readers_ = 0;
+    std::uint64_t arrivals_ = 0;                           // of readers
     std::set<std::pair<PartitionIndex, Offset>> resumed_;  // the partitions and offsets at which clients have returned
     EndsFinder stable_ends_;
     EndsFinder all_ends_;
