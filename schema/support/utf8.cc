@@ -16,7 +16,8 @@ bool is_utf8(ByteView bytes) {
         std::memcpy(&word, bytes.data(), sizeof word);
         if ((word & 0x8080'8080'8080'8080) != 0) break;  // not ASCII
     }
-    return utf8::is_valid(as_text(bytes).begin(), as_text(bytes).end());
+    const auto rest = std::ranges::find_if(as_text(bytes), [](char each) { return static_cast<unsigned char>(each) >= 0x80; });
+    return utf8::is_valid(rest, as_text(bytes).end());
 }
 
 std::string not_utf8(bool is_utf16) {

@@ -17,7 +17,7 @@ namespace {
 using JsonKind = JsonNode::Kind;
 
 constexpr std::string_view kBase64Suffix = "_base64";
-constexpr std::size_t kUsualFields = 8;
+constexpr std::size_t kUsualFields = 8, kUsualMemberBytes = 32;
 
 Status refuse_field(std::string_view name, const std::string& why) {
     return {ErrorCode::bad_request, "\"" + std::string(excerpt(name)) + "\" " + why};
@@ -31,7 +31,8 @@ std::string_view without_base64_suffix(std::string_view name) {
 Status read_bytes(std::string_view name, const JsonNode& node, std::optional<std::string>& bytes) {
     if (node.kind == JsonKind::null) return {};
     if (!name.ends_with(kBase64Suffix)) {
-        bytes = node.kind == JsonKind::string ? node.text : compact_json(node);
+        bytes.emplace().reserve(kUsualMemberBytes * node.children.size());
+        node.kind == JsonKind::string ? void(*bytes = node.text) : append_compact_json(node, *bytes);
         return {};
     }
     if (node.kind == JsonKind::string) bytes = decode_base64(node.text);
@@ -80,8 +81,9 @@ Status read_headers(const JsonNode& headers, JsonRecord& record) {
 std::string without_exponent(const std::string& number) {
     constexpr double kLargestTime = 1e19;
     double value = 0;
+    if (parse_whole_number(number)) return number;
     const auto [end, error] = std::from_chars(number.data(), number.data() + number.size(), value);
-    const bool is_float = error == std::errc{} && end == number.data() + number.size() && !parse_whole_number(number);
+    const bool is_float = error == std::errc{} && end == number.data() + number.size();
     if (!is_float || !(value >= 0 && value < kLargestTime)) return number;
     if (value == std::floor(value)) return std::to_string(static_cast<std::uint64_t>(value));
     return std::to_string(value);

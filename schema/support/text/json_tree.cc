@@ -1,85 +1,93 @@
 #include "schema/support/text/json_tree.h"
 
+#include <rapidjson/error/en.h>
+#include <rapidjson/reader.h>
+
 #include <algorithm>
+#include <array>
 #include <climits>
 #include <nlohmann/json.hpp>
 #include <utility>
 
 #include "schema/support/format.h"
+#include "schema/support/text/ascii.h"
 #include "schema/support/utf8.h"
 
 namespace sedge {
 namespace {
 
-class JsonTreeBuilder final : public nlohmann::json_sax<nlohmann::json> {
+// NOLINTBEGIN(readability-identifier-naming): RapidJSON names the methods
+class JsonTreeBuilder : public rapidjson::BaseReaderHandler<rapidjson::UTF8<>, JsonTreeBuilder> {
   public:
     using Kind = JsonNode::Kind;
+    using Size = rapidjson::SizeType;
 
-    explicit JsonTreeBuilder(std::size_t max_nodes) : max_nodes_(max_nodes) {}
+    JsonTreeBuilder(JsonNode& root, std::size_t max_nodes, bool has_escapes)
+        : root_(root), max_nodes_(max_nodes), has_escapes_(has_escapes) {}
 
-    bool null() override { return add(Kind::null, "null"); }
-    bool boolean(bool value) override { return add(Kind::boolean, value ? "true" : "false"); }
-    bool number_integer(number_integer_t value) override { return add(Kind::number, std::to_string(value)); }
-    bool number_unsigned(number_unsigned_t value) override { return add(Kind::number, std::to_string(value)); }
-    bool number_float(number_float_t, const string_t& text) override { return add(Kind::number, text); }
-    bool string(string_t& text) override { return add(Kind::string, std::move(text)); }
-    bool binary(binary_t&) override { return false; }
-    bool start_object(std::size_t) override { return begin_nested(Kind::object); }
-    bool end_object() override { return end_nested(); }
-    bool start_array(std::size_t) override { return begin_nested(Kind::array); }
-    bool end_array() override { return end_nested(); }
-
-    bool key(string_t& name) override {
-        name_ = std::move(name);
-        return true;
+    bool Null() { return add(Kind::null, "null") != nullptr; }
+    bool Bool(bool value) { return add(Kind::boolean, value ? "true" : "false") != nullptr; }
+    bool RawNumber(const char* text, Size size, bool) { return add(Kind::number, {text, size}) != nullptr; }
+    bool String(const char* text, Size size, bool) {
+        return is_whole({text, size}) && add(Kind::string, {text, size}) != nullptr;
     }
+    bool Key(const char* text, Size size, bool) { return is_whole(name_ = {text, size}); }
+    bool StartObject() { return begin_nested(Kind::object); }
+    bool StartArray() { return begin_nested(Kind::array); }
+    bool EndObject(Size) { return end_nested(); }
+    bool EndArray(Size) { return end_nested(); }
+    // NOLINTEND(readability-identifier-naming)
 
-    bool parse_error(std::size_t position, const std::string&, const nlohmann::json::exception& error) override {
-        // "[json.exception...] parse error at ...: syntax error while parsing value - CAUSE; last read: '...'"
-        std::string_view cause = error.what();
-        cause = cause.substr(0, cause.find("; last read"));
-        const std::size_t dash = cause.find(" - ");
-        cause.remove_prefix(dash != std::string_view::npos ? dash + 3 : cause.find("] ") + 2);
-        error_ = formatted("at byte {}: {}", position, std::string(cause.substr(0, kMostCauseBytes)));
-        return false;
-    }
-
-    JsonNode take_root() { return std::move(open_.front().children.front()); }
+    // Why it has ended the parse, if it has.
     const std::string& error() const { return error_; }
 
   private:
-    static constexpr std::size_t kMostCauseBytes = 120, kUsualMembers = 8;
+    static constexpr std::size_t kUsualMembers = 8;
 
-    bool add(Kind kind, std::string text) {
-        open_.back().children.push_back({kind, std::exchange(name_, {}), std::move(text), {}});
-        return count_node();
-    }
-
-    bool count_node() {
-        if (++nodes_ > max_nodes_) error_ = formatted("with more than {} values", max_nodes_);
+    // The library turns the escape of a lone low surrogate into bytes that are not UTF-8.
+    bool is_whole(std::string_view text) {
+        if (has_escapes_ && !is_utf8(as_bytes(text))) error_ = "with half of a surrogate pair in a string";
         return error_.empty();
     }
 
-    bool begin_nested(Kind kind) {
-        open_.push_back({kind, std::exchange(name_, {}), {}, {}});
-        if (kind == Kind::object && nodes_ < kUsualMembers) open_.back().children.reserve(kUsualMembers);
-        if (open_.size() - 1 > kMaxJsonDepth) error_ = formatted("nested deeper than {} levels", kMaxJsonDepth);
-        return count_node();
+    JsonNode* add(Kind kind, std::string_view text) {
+        if (++nodes_ > max_nodes_) {
+            error_ = formatted("with more than {} values", max_nodes_);
+            return nullptr;
+        }
+        if (depth_ == 0) return &(root_ = {kind, {}, std::string(text), {}});
+        JsonNode& node = open_[depth_ - 1]->children.emplace_back();
+        node.kind = kind;
+        node.name.append(std::exchange(name_, {}));
+        node.text.append(text);
+        return &node;
     }
 
-    bool end_nested() {
-        JsonNode node = std::move(open_.back());
-        open_.pop_back();
-        open_.back().children.push_back(std::move(node));
+    bool begin_nested(Kind kind) {
+        if (depth_ == kMaxJsonDepth) error_ = formatted("nested deeper than {} levels", kMaxJsonDepth);
+        JsonNode* node = error_.empty() ? add(kind, {}) : nullptr;
+        if (node == nullptr) return false;
+        if (kind == Kind::object && nodes_ <= kUsualMembers) node->children.reserve(kUsualMembers);
+        open_[depth_++] = node;
         return true;
     }
 
+    bool end_nested() { return depth_-- != 0; }
+
+    JsonNode& root_;
     const std::size_t max_nodes_;
-    std::size_t nodes_ = 0;
-    std::vector<JsonNode> open_ = std::vector<JsonNode>(1);  // the first one only holds the root
-    std::string name_;
+    const bool has_escapes_;
+    std::size_t nodes_ = 0, depth_ = 0;
+    std::array<JsonNode*, kMaxJsonDepth> open_;  // only the innermost one gets children, so the others stay in place
+    std::string_view name_;
     std::string error_;
 };
+
+// "Invalid value." becomes "invalid value".
+std::string cause_of(rapidjson::ParseErrorCode code) {
+    const std::string_view sentence = rapidjson::GetParseError_En(code);
+    return lower_case(sentence.substr(0, sentence.size() - 1));
+}
 
 }  // namespace
 
@@ -118,15 +126,23 @@ void append_compact_json(const JsonNode& node, std::string& out) {
     out += is_object ? '}' : ']';
 }
 
-// Otherwise the library's lexer makes a call for each byte.
+// Otherwise the library's parser makes several calls for each value.
 [[gnu::flatten]] Result<JsonNode> parse_json(std::string_view text, std::size_t max_nodes) {
     // The library takes a zero byte for the end of its input, and would ignore the rest.
     if (const std::size_t zero = text.find('\0'); zero != std::string_view::npos)
         return Status{ErrorCode::bad_request, formatted("at byte {}: a zero byte", zero + 1)};
-    JsonTreeBuilder builder(max_nodes);
-    if (!nlohmann::json::sax_parse(text.begin(), text.end(), &builder))
-        return Status{ErrorCode::bad_request, is_utf8(as_bytes(text)) ? builder.error() : "it " + not_utf8(false)};
-    return builder.take_root();
+    if (!is_utf8(as_bytes(text))) return Status{ErrorCode::bad_request, "it " + not_utf8(false)};
+    const std::size_t skipped = text.starts_with(kUtf8ByteOrderMark) ? kUtf8ByteOrderMark.size() : 0;
+    std::string unescaped(text.substr(skipped));
+    rapidjson::InsituStringStream input(unescaped.data());
+    JsonNode root;
+    JsonTreeBuilder builder(root, max_nodes, text.contains('\\'));
+    const rapidjson::ParseResult result =
+        rapidjson::Reader().Parse<rapidjson::kParseInsituFlag | rapidjson::kParseNumbersAsStringsFlag>(input, builder);
+    if (result) return root;
+    if (!builder.error().empty()) return Status{ErrorCode::bad_request, builder.error()};
+    return Status{ErrorCode::bad_request,
+                  formatted("at byte {}: {}", skipped + result.Offset() + 1, cause_of(result.Code()))};
 }
 
 std::string compact_json(const JsonNode& node) {

@@ -32,6 +32,11 @@ TEST_CASE("timestamps and headers as other tools write them", "[json_record]") {
           decltype(JsonRecord::headers){{"a", "1"}});
 }
 
+TEST_CASE("numbers keep their digits", "[json_record]") {
+    CHECK(must_parse(R"({"value": [-0, 1.50, 1E+2, 123456789012345678901234567890]})").value ==
+          "[-0,1.50,1E+2,123456789012345678901234567890]");
+}
+
 TEST_CASE("a line that would lose data is refused with its cause", "[json_record]") {
     const HeaderTexts refusals{{R"({"key": "a"})", "is missing"},
                                {R"({"vaule": "a"})", "did you mean 'value'"},
@@ -41,6 +46,9 @@ TEST_CASE("a line that would lose data is refused with its cause", "[json_record
                                {R"({"value": "a", "timestamp_ms": -1})", "milliseconds"},
                                {R"({"value": "a"}{"value": "b"})", "one JSON object"},
                                {std::string(R"({"value": "a"})") + '\0' + "x", "zero byte"},
+                               {R"({"value": "\udc00"})", "surrogate"},
+                               {R"({"value": "\ud800"})", "surrogate"},
+                               {R"({"value": [1,]})", "at byte 14: invalid value"},
                                {R"([{"value": "a"}])", "one JSON object"},
                                {std::string(100'000, '['), "deeper"}};
     for (const auto& [line, cause] : refusals) {
