@@ -108,9 +108,9 @@ def measure_delivery(name: str, options: argparse.Namespace, samples: Samples) -
     row = f"QoS 0, one publisher to {options.subscribers:,} subscribers: deliveries/s"
     samples["P19 out", row, name].append(deliveries / seconds)
     row = "QoS 0, from a publisher to a subscriber"
-    samples["", f"{row}, synced first: median µs", name].append(deliver(1, 1)[2])
+    samples["P19 latency", f"{row}, synced first: median µs", name].append(deliver(1, 1)[2])
     early_us = deliver(1, 1, "--mqtt-early-delivery", "true")[2]
-    samples["P19 latency", f"{row}, with --mqtt-early-delivery: median µs", name].append(early_us)
+    samples["P19 early", f"{row}, with --mqtt-early-delivery: median µs", name].append(early_us)
 
 
 def measure_memory(name: str, session: str, options: argparse.Namespace, samples: Samples) -> None:

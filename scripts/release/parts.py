@@ -66,6 +66,7 @@ def all_parts() -> Parts:
         "bench.kafka": "scripts/bench_kafka_tools --check",
         "bench.mqtt": "scripts/bench_mqtt --check",
         "bench.text": "scripts/bench_text --check",
+        "bench.features": "scripts/bench_features --check",
         "bench.zmq": "scripts/bench_zmq --check",
     }
     return {name: command.split() for name, command in commands.items()}

@@ -1,0 +1,1 @@
+"""Times the features at a usual size and at ten times that size."""
