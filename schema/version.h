@@ -3,6 +3,6 @@
 
 namespace sedge {
 
-inline constexpr const char* kSoftware = "sedge 0.4.0";
+inline constexpr const char* kSoftware = "sedge 0.5.0";
 
 }  // namespace sedge

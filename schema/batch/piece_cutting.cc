@@ -199,6 +199,12 @@ Result<BatchPiece> cut_piece(ByteView batches, Offset from, const CutRules& rule
         auto piece = PieceGatherer(from, rules, max_plain_bytes).gather(batches);
         if (!piece.ok()) return piece;
         work_bytes = piece->work_bytes += work_bytes;
+        if (piece->header.codec != Codec::none &&
+            piece->plain_bytes <= std::min<std::uint64_t>(rules.max_plain_bytes, rules.max_bytes)) {
+            CutRules plain = rules;
+            plain.codec = Codec::none;
+            return cut_piece(batches, from, plain);
+        }
         if (piece->body.size() <= rules.max_bytes || piece->header.records <= 1) return piece;
         // A shorter body compresses a little worse.
         const std::uint64_t in_proportion = std::uint64_t{piece->plain_bytes} * rules.max_bytes / piece->body.size();

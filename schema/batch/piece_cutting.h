@@ -50,6 +50,8 @@ struct CutRules {
     KeyMatcher keys{};
     // Applies after `keys`. Records to which it does not apply are left out. An empty key counts as none.
     Rekeying rekeying{};
+    // A piece up to this size is not compressed.
+    std::size_t max_plain_bytes = 0;
 };
 
 // Consecutive records of one leader epoch and one origin.

@@ -90,7 +90,7 @@ from .producer import Producer, Transaction
 from .records import Committed, Delivery, Gap, KeyListing, Origin, Record, Start, TopicPartition
 from .worker import Worker
 
-__version__ = "0.4.0"
+__version__ = "0.5.0"
 
 __all__ = [
     "Admin",

@@ -31,6 +31,8 @@ class FarSocket {
 
     // Queues the request, also before the connection is established. The runner bounds the queue.
     virtual void send(EncodedRequest request) = 0;
+    // The same, but the socket may compress the request against the earlier ones that it got this way.
+    virtual void send_packed(EncodedRequest request) { send(std::move(request)); }
     virtual std::optional<FarResponse> receive() = 0;
     // The bytes that were received, plus those that the peer has acknowledged; 0 if unknown. Only its changes matter:
     // they show that a long message is still moving. The runner asks about once a second while a response is due.

@@ -41,7 +41,9 @@ void Uplink::receive(Moment& moment, const std::string& own_mesh) {
     }
     if ((is_ready_ || greeting_) && moment.has_reached(dialled_ms_ + flapping_.probation_ms())) stall_.reset();
     if (!greeting_) return;
-    far_mesh_ = std::get<HelloResponse>(*greeting_).mesh_id;
+    const HelloResponse& hello = std::get<HelloResponse>(*greeting_);
+    far_mesh_ = hello.mesh_id;
+    packs_ = link_.compression != "none" && !hello.software.starts_with("sedge 0.4.");
     greeting_.reset();
     is_ready_ = true;
 }
@@ -117,14 +119,16 @@ void Uplink::send(Moment& moment, std::uint64_t oversize_bytes) {
     while (channel_.has_request()) {
         EncodedRequest encoded = channel_.take_request();
         const auto decoded = decode_request(encoded.header);
-        if (const auto* request = std::get_if<Request>(&decoded)) {
+        const auto* request = std::get_if<Request>(&decoded);
+        const bool is_piece = request != nullptr && std::holds_alternative<ProduceRequest>(request->body);
+        if (request != nullptr) {
             const auto* fetch = std::get_if<FetchManyRequest>(&request->body);
             const auto* watch = std::get_if<WatchTopicsRequest>(&request->body);
             due_ms_[request->correlation_id] = moment.now_ms() + (fetch != nullptr   ? fetch->max_wait_ms
                                                                   : watch != nullptr ? watch->max_wait_ms
                                                                                      : 0);
         }
-        socket_->send(std::move(encoded));
+        packs_&& is_piece ? socket_->send_packed(std::move(encoded)) : socket_->send(std::move(encoded));
     }
     if (socket_->poll(moment)) moment.wake_at(moment.now_ms());
     watch_silence(moment, oversize_bytes);

@@ -68,6 +68,7 @@ class Uplink {
     std::unique_ptr<FarSocket> socket_;
     std::optional<ResponseBody> greeting_;  // until it is checked
     bool is_ready_ = false;
+    bool packs_ = false;
     DialAs dials_as_ = DialAs::user;
     std::string far_mesh_;
 

@@ -92,9 +92,10 @@ std::optional<gateway::link::FarResponse> FarDealer::receive() {
     }
     gate().on_taken(connection_, size.bytes, size.frames, is_encrypted_);
     std::optional<gateway::link::FarResponse> response;
-    if (size.frames == message.frames()) {
+    const bool is_whole = size.frames == message.frames();
+    if (is_whole && (!is_packed(message.bytes(0)) || message.expand(unpacker_.unpack(message.bytes(0))))) {
         response.emplace(gateway::link::FarResponse{message.share(0)});
-        for (std::size_t frame = 1; frame < size.frames; ++frame) response->frames.push_back(message.share(frame));
+        for (std::size_t frame = 1; frame < message.frames(); ++frame) response->frames.push_back(message.share(frame));
     } else {
         state_ = State::malformed;
         shared_.on_news();

@@ -10,6 +10,7 @@
 #include "node/io/config/entry_security.h"
 #include "node/io/os/poller.h"
 #include "node/io/zmq/gated_socket.h"
+#include "node/io/zmq/message_packing.h"
 #include "node/io/zmq/zmq_message.h"
 
 namespace sedge::node {
@@ -32,7 +33,7 @@ class FarDealer : private GatedSocket {
         mechanism_mismatch,  // only one side has keys
         unknown_key,
         connection_quota,
-        malformed,  // the peer's handshake, or a message with too many frames
+        malformed,  // the peer's handshake, or a message that has too many frames or cannot be unpacked
     };
 
     // Throws zmq::error_t or std::system_error if the process is out of descriptors.
@@ -54,6 +55,7 @@ class FarDealer : private GatedSocket {
     State state_ = State::handshaking;
     bool has_events_ = false;
     ConnectionNumber connection_ = 0;
+    MessageUnpacker unpacker_;
     std::deque<Poller::Watch> watches_;
 };
 

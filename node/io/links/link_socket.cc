@@ -5,6 +5,8 @@
 #include <system_error>
 #include <utility>
 
+#include "node/io/os/wall_clock.h"
+
 namespace sedge::node {
 namespace {
 
@@ -27,6 +29,13 @@ void LinkSocket::send(gateway::EncodedRequest request) {
     if (failure_) return;
     if (is_established_) return dealer_->send(std::move(request));
     unsent_.push_back(std::move(request));
+}
+
+void LinkSocket::send_packed(gateway::EncodedRequest request) {
+    std::vector<SharedBytes> body{SharedBytes(nullptr, request.body)};
+    packer_.pack(coarse_monotonic_ms(), Packing::all_frames, request.header, body);
+    if (body.empty()) request.body.clear();
+    send(std::move(request));
 }
 
 std::optional<gateway::link::FarResponse> LinkSocket::receive() {

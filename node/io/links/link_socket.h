@@ -12,6 +12,7 @@
 #include "node/gateway/links/far_socket.h"
 #include "node/io/links/far_dealer.h"
 #include "node/io/links/far_dial.h"
+#include "node/io/zmq/message_packing.h"
 
 namespace sedge::node {
 
@@ -22,6 +23,7 @@ class LinkSocket final : public gateway::link::FarSocket {
                const std::optional<ClientKeys>& keys);
 
     void send(gateway::EncodedRequest request) override;
+    void send_packed(gateway::EncodedRequest request) override;
     std::optional<gateway::link::FarResponse> receive() override;
     std::uint64_t bytes_moved() override;
     std::optional<LinkStall> failure() override;
@@ -40,6 +42,7 @@ class LinkSocket final : public gateway::link::FarSocket {
     const bool has_proxy_;
     FarDial dial_;
     std::unique_ptr<FarDealer> dealer_;
+    MessagePacker packer_;
     std::vector<gateway::EncodedRequest> unsent_;  // until the handshake is done
     bool is_established_ = false;
     std::optional<LinkStall> failure_;

@@ -98,6 +98,8 @@ bool ClientListener::receive(Request& request) {
         if (received == Received::message) break;
         ++counts_.dropped_too_many_frames;
     }
+    // What cannot be unpacked is rejected below. Only an envelope's first frame may look the same.
+    if (message_.frames() == 1) router_.unpack(message_);
     request.from.principal = router_.sender_principal();
     if (!open_envelope(router_.sender(), message_, request.from)) reject_undecodable(request.from);
     request.message = &message_;
@@ -135,6 +137,7 @@ bool ClientListener::send_frames(std::span<const std::string_view> address, Send
         if (has_keys_ && frame.size() == kPongBytes) router_.announce_lookalike(address.front());
         router_.socket().send(zmq::buffer(frame), zmq::send_flags::sndmore);
     }
+    if (!receipt && address.size() == 1 && answer.body.empty()) router_.pack(address.front(), answer.header);
     router_.lend_large_frames(address.front(), address.size(), answer.body, receipt);  // the envelope and the header
     if (size_of(answer) >= kWideResponseBytes) router_.widen_for(address.front());
     const std::size_t large_frames = has_keys_ ? count_large_frames(answer) : 0;

@@ -14,6 +14,7 @@
 #include "node/io/config/socket_security.h"
 #include "node/io/zmq/admission.h"
 #include "node/io/zmq/gate/gate.h"
+#include "node/io/zmq/message_packing.h"
 #include "node/io/zmq/refusals.h"
 
 namespace sedge::node {
@@ -29,6 +30,8 @@ class ConnectionTable {
         std::shared_ptr<void> quota_place = {};  // see UserQuotas::Ticket
         bool is_established = false;             // the handshake has succeeded
         bool is_refused = false;
+        MessageUnpacker unpacker = {};
+        std::optional<MessagePacker> packer = {};  // once the peer has sent a packed message
 
         bool is_encrypted() const { return protection != Protection::plain; }
         bool has_handshake() const { return is_established || (is_version_2 && !is_encrypted() && *has_old_handshake); }

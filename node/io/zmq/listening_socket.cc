@@ -165,6 +165,21 @@ Received ListeningSocket::receive(ZmqInbound& message) {
     }
 }
 
+bool ListeningSocket::unpack(ZmqInbound& message) {
+    if (message.frames() == 0 || !is_packed(message.bytes(0))) return true;
+    auto& connection = *connections_.find(sender_connection_);
+    if (!message.expand(connection.unpacker.unpack(message.bytes(0)))) return false;
+    if (!connection.packer) connection.packer.emplace();
+    return true;
+}
+
+void ListeningSocket::pack(std::string_view routing_id, Buffer& frame) {
+    auto* const connection = connections_.find(connection_named(routing_id));
+    std::vector<SharedBytes> no_body;
+    if (connection != nullptr && connection->packer)
+        connection->packer->pack(coarse_monotonic_ms(), Packing::headers, frame, no_body);
+}
+
 void ListeningSocket::hold_until_sent(std::string_view routing_id, std::size_t large_frames,
                                       std::shared_ptr<void> receipt) {
     auto* const connection = connections_.find(connection_named(routing_id));

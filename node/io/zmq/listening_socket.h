@@ -54,6 +54,10 @@ class ListeningSocket : public GatedSocket {
     bool has_input();
     // For a ROUTER: takes the next message, without its routing id. Calls maintain() when connections are waiting.
     Received receive(ZmqInbound& message);
+    // Restores the last message received, if it is packed. False if that fails.
+    bool unpack(ZmqInbound& message);
+    // Packs a message of one frame if its receiver has packed one. Call it once libzmq has taken the routing id.
+    void pack(std::string_view routing_id, Buffer& frame);
     // Of the last message received.
     std::string_view sender() const { return sender_.to_string_view(); }
     ConnectionNumber sender_connection() const { return sender_connection_; }

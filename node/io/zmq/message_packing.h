@@ -1,4 +1,4 @@
-// Compresses the small messages of one connection between nodes against those before them. Pure.
+// Compresses the small messages of one connection against those before them. Pure.
 //
 //   packed = 0xc1, u8 number, u32 CRC-32C of plain, LZ4 block of plain
 //   plain  = for each frame: u16 size, bytes
@@ -16,7 +16,8 @@
 namespace sedge::node {
 
 enum class Packing : std::uint8_t {
-    // Under CURVE. A packed size would tell an eavesdropper who may write whether others have written the same.
+    // Between nodes under CURVE. A packed size would tell an eavesdropper who may write whether others have written the
+    // same.
     headers,
     all_frames,
 };

@@ -98,16 +98,9 @@ bool PeerTransport::receive(ZmqInbound& message) {
         if (received == Received::nothing) return false;
         ++counts_.messages_received;
         counts_.bytes_received += message.total_bytes();
-        if (received == Received::message && unpack(message)) return true;
+        if (received == Received::message && incoming_.unpack(message)) return true;
         ++counts_.dropped;
     }
-}
-
-bool PeerTransport::unpack(ZmqInbound& message) {
-    if (message.frames() == 0 || !is_packed(message.bytes(0))) return true;
-    const ConnectionNumber from = incoming_.sender_connection();
-    if (!unpackers_.contains(from)) std::erase_if(unpackers_, [this](const auto& each) { return !incoming_.is_open(each.first); });
-    return message.expand(unpackers_[from].unpack(message.bytes(0)));
 }
 
 // --- Links ---

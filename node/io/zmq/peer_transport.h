@@ -122,7 +122,6 @@ class PeerTransport {
     Links::iterator drop(Links::iterator link);
     bool is_reached(const std::string& address) const;
     bool is_stale(const Link& link, std::uint64_t now_ms) const { return !link.dealer->is_connected() && now_ms >= link.unconnected_since_ms + options_.renew_ms; }
-    bool unpack(ZmqInbound& message);
     void send_now(Link& link, SendPeer&& message);
     void note_refusals(std::uint64_t now_ms);
     void list_monitors();
@@ -136,7 +135,6 @@ class PeerTransport {
     ListeningSocket incoming_;
     PeerNames names_;
     Links links_;
-    std::map<ConnectionNumber, MessageUnpacker> unpackers_;
     std::map<std::string, RefusingPeer> refusing_;  // by address
     std::vector<int> monitor_fds_;
     Statistics counts_;

@@ -2,7 +2,7 @@
 
 import pytest
 
-from harness import Sedge, wait_until
+from harness import Client, Sedge, wait_until
 from link_support import (
     LINK_USER,
     add_link_user,
@@ -34,6 +34,28 @@ def test_records_wait_for_the_round_unless_their_topic_is_raised(new_node, way):
     link = wait_for_link(site, "up", lambda link: link["copied_records"] == 103, "all is reported")
     assert link["wire_bytes"] - first["wire_bytes"] > link["copied_bytes"] - first["copied_bytes"]
     assert link["monthly_wire_bytes"] == pytest.approx(link["wire_bytes"] * 24 * 30, abs=1)
+
+
+def test_lone_records_are_compressed_against_the_earlier_ones_also_after_a_break(new_node):
+    site, hub = new_node("site").start(), new_node("hub").start()
+    values, used = [], {}
+    for compression in ("none", "zstd"):
+        values += write(site, "t", [b"first"])
+        create_link(site, "up", hub, "--push", "t", "--compression", compression, "--replace")
+        wait_stored(hub, "t", len(values))
+        before = wait_caught_up(site, "up")
+        with Client(site) as writer:
+            for number in range(30):
+                values.append(b'{"sensor": "boiler room", "celsius": %d}' % number)
+                writer.produce("t", values[-1])
+                wait_stored(hub, "t", len(values))
+        copied = before["copied_records"] + 30
+        after = wait_for_link(site, "up", lambda link, copied=copied: link["copied_records"] >= copied, "its counts")
+        used[compression] = after["wire_bytes"] - before["wire_bytes"]
+    assert used["zstd"] < 0.75 * used["none"]
+
+    hub.restart()
+    expect(hub, "t", values + write(site, "t", [b"last"]))
 
 
 @pytest.mark.parametrize("way", ["--push", "--pull"])

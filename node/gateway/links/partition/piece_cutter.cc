@@ -14,6 +14,8 @@ constexpr std::uint64_t kTrialPieceBytes = 1'024;
 // A record that is too large for the target waits for so many of the longest pauses.
 constexpr std::uint64_t kTooLargeRetries = 20;
 constexpr std::size_t kMaxExpectedRatio = 64;
+// The connection compresses such a piece better, against the pieces before it.
+constexpr std::size_t kPackedPieceBytes = 400;
 
 }  // namespace
 
@@ -21,14 +23,16 @@ PieceCutter::Cut PieceCutter::cut(std::uint64_t now_ms, const Job& job, const Cu
     const bool is_trial = job.is_failing || (forbidden_ && *forbidden_ + 1 == job.from);
     const auto cut_until = [&](Offset until) {
         // A far node has cut already, and its holes may stand for records that it has left out.
-        const CutRules rules{to_size(std::min(job.max_bytes, is_trial ? kTrialPieceBytes : pair_.max_batch_bytes)),
-                             route_.codec(),
-                             route_.receiver.mesh_id,
-                             ratio_,
-                             route_.source.side != Side::far,
-                             until,
-                             KeyMatcher(route_.does_source_filter() ? std::vector<std::string>() : route_.link.keys),
-                             route_.rekeying()};
+        const CutRules rules{
+            to_size(std::min(job.max_bytes, is_trial ? kTrialPieceBytes : pair_.max_batch_bytes)),
+            route_.codec(),
+            route_.receiver.mesh_id,
+            ratio_,
+            route_.source.side != Side::far,
+            until,
+            KeyMatcher(route_.does_source_filter() ? std::vector<std::string>() : route_.link.keys),
+            route_.rekeying(),
+            !route_.is_pull() && remote_kind_of(route_.link) == RemoteKind::sedge ? kPackedPieceBytes : 0};
         return cut_for_target(job.batches, job.from, rules, {route_, pair_, index_});
     };
     Cut result;
