@@ -40,6 +40,8 @@
 namespace sedge::node {
 namespace {
 
+constexpr std::uint64_t kFullDiskBytes = 1U << 20;  // with less than this left, a failed write is put down to that
+
 SecurityOptions security_options(const NodeConfig& config) {
     SecurityOptions security;
     security.has_keys = config.security.keys.has_value();
@@ -323,8 +325,12 @@ Status Node::open_journal(const BrokerOptions& broker) {
     journal.drops_oldest = broker.drops_oldest_when_full;
     journal.wake = [this] { waker_.wake(); };
     journal.fatal = [this](const std::string& what) {
-        log_error("storage_failed",
-                  {{"what", what}, {"hint", "check the disk; the node starts again from what is safely stored"}});
+        // LMDB reports a write that a full disk has cut short as an I/O error.
+        const auto free = free_bytes(File::open(config_.data_directory, O_RDONLY | O_DIRECTORY));
+        const bool is_full = free && *free < kFullDiskBytes;
+        log_error("storage_failed", {{"what", is_full ? "the disk is full (" + what + ")" : what},
+                                     {"hint", std::string(is_full ? "free disk space" : "check the disk") +
+                                                  "; the node starts again from what is safely stored"}});
         hooks_.fatal(NodeHooks::Fatal::storage_failed);
     };
     hooks_.recovering();

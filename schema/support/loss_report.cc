@@ -4,6 +4,8 @@
 #include <tuple>
 #include <utility>
 
+#include "schema/support/counted.h"
+
 namespace sedge {
 
 // FNV-1a.
@@ -36,7 +38,7 @@ void gather_loss(std::vector<LossReport>& gathered, Loss loss) {
 }
 
 std::string what_is_lost(const Loss& loss) {
-    std::string text = std::to_string(loss.records) + (loss.records == 1 ? " record" : " records");
+    std::string text = counted(loss.records, "record");
     if (loss.is_uncounted) text = loss.records == 0 ? "an unknown number of records" : "at least " + text;
     if (!loss.topic.empty()) text += " of '" + loss.topic + "'";
     return loss.reader.empty() ? text : text + " for " + loss.reader;

@@ -6,6 +6,7 @@
 
 #include "client/cli/output/complaint.h"
 #include "client/cli/output/output.h"
+#include "schema/support/counted.h"
 #include "schema/support/format.h"
 #include "schema/support/printable.h"
 #include "schema/support/text/iso_time.h"
@@ -133,10 +134,6 @@ int Report::print(const Context& context, const Manifest& manifest, const Summar
 int refuse(std::string_view what, const Status& status) {
     complain("cannot " + std::string(what) + ": " + status.message);
     return kRefused;
-}
-
-std::string counted(std::uint64_t count, std::string_view noun) {
-    return formatted("{} {}{}", count, noun, count == 1 ? "" : "s");
 }
 
 std::string offsets_text(Gap gap) { return formatted("offsets {} to {}", gap.from.value, gap.to.value - 1); }

@@ -42,8 +42,6 @@ class Report {
 // For a failure that is not a node's error. Prints "sedge: cannot WHAT: MESSAGE" and returns kRefused.
 int refuse(std::string_view what, const Status& status);
 
-// "1 topic", "2 topics"
-std::string counted(std::uint64_t count, std::string_view noun);
 // "offsets 10 to 19"
 std::string offsets_text(Gap gap);
 

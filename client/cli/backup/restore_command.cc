@@ -11,6 +11,7 @@
 #include "client/cli/backup/verification.h"
 #include "client/cli/plain_sockets/entry_text.h"
 #include "client/consume/commit_size.h"
+#include "schema/support/counted.h"
 #include "schema/support/join.h"
 #include "schema/support/printable.h"
 #include "schema/support/quantity.h"

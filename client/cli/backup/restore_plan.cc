@@ -9,6 +9,7 @@
 #include "client/cli/clocks.h"
 #include "client/cli/parse.h"
 #include "schema/batch/crc32c.h"
+#include "schema/support/counted.h"
 #include "schema/support/format.h"
 #include "schema/support/join.h"
 #include "schema/support/quantity.h"

@@ -8,6 +8,7 @@
 #include "client/cli/backup/patterns.h"
 #include "client/cli/backup/record_files.h"
 #include "client/cli/backup/report.h"
+#include "schema/support/counted.h"
 
 namespace sedge::cli::backup {
 

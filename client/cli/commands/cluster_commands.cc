@@ -8,6 +8,7 @@
 #include "client/cli/output/problem_groups.h"
 #include "client/cli/scaling/move_output.h"
 #include "client/cli/output/table.h"
+#include "schema/support/counted.h"
 #include "schema/support/join.h"
 #include "schema/support/printable.h"
 
@@ -54,7 +55,7 @@ namespace {
 std::string voters_text(const ClusterInfoResponse& cluster) {
     const auto alive = std::count_if(cluster.nodes.begin(), cluster.nodes.end(),
                                      [](const NodeInfo& node) { return node.voter && node.state == "alive"; });
-    std::string text = std::to_string(cluster.voters) + (cluster.voters == 1 ? " node votes, " : " nodes vote, ") + std::to_string(alive) +
+    std::string text = counted(cluster.voters, "node votes, ", "nodes vote, ") + std::to_string(alive) +
                        (static_cast<std::uint32_t>(alive) * 2 > cluster.voters ? " alive" : " alive: too few to decide anything; start the others") + "\n";
     if (!cluster.next_voters.empty()) text += "a change is under way: " + printable(join(cluster.next_voters)) + " are to vote\n";
     return text;

@@ -10,6 +10,7 @@
 #include "client/cli/output/output.h"
 #include "client/cli/output/progress_bar.h"
 #include "client/cli/output/table.h"
+#include "schema/support/counted.h"
 #include "schema/support/format.h"
 #include "schema/support/printable.h"
 
@@ -60,7 +61,7 @@ Progress progress_of_compactions(const std::vector<PartitionCompaction>& all) {
             last.done ? each.bytes_before : static_cast<std::uint64_t>(share * static_cast<double>(each.bytes_before));
         left += last.done ? 0 : 1;
     }
-    progress.detail = std::to_string(left) + (left == 1 ? " partition left" : " partitions left");
+    progress.detail = counted(left, "partition") + " left";
     return progress;
 }
 

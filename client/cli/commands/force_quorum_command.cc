@@ -12,6 +12,7 @@
 #include "client/cli/commands.h"
 #include "client/cli/output/json_output.h"
 #include "client/cli/output/output.h"
+#include "schema/support/counted.h"
 #include "schema/support/format.h"
 #include "schema/support/join.h"
 #include "schema/support/printable.h"
@@ -61,7 +62,7 @@ void add_remains(Admin& admin, const TopicInfo& topic, const ForceQuorumResponse
         if (surviving > 0 && surviving < each.replicas.size()) fewest = std::min(fewest, surviving);
     }
     const auto share = [&](std::size_t count) {
-        return formatted("{} of {} partitions", count, topic.partitions.size());
+        return formatted("{} of {}", count, counted(topic.partitions.size(), "partition"));
     };
     if (lost > 0) {
         remains.push_back({"no_replica", topic.name,

@@ -27,6 +27,7 @@
 #include "client/net/event_fd.h"
 #include "client/partitioner.h"
 #include "client/producer.h"
+#include "schema/support/counted.h"
 
 namespace sedge::cli {
 namespace {
@@ -293,7 +294,7 @@ class ProduceRun {
     void draw_progress() {
         if (!context_.stderr_is_terminal || isatty(input_.fd()) != 0) return;
         const auto stats = producer_.stats();
-        std::fprintf(stderr, "\r%llu records read, %llu acknowledged", static_cast<unsigned long long>(input_.line_number()),
+        std::fprintf(stderr, "\r%s read, %llu acknowledged", counted(input_.line_number(), "record").c_str(),
                      static_cast<unsigned long long>(stats.acknowledged));
         drew_progress_ = true;
     }
@@ -313,7 +314,7 @@ class ProduceRun {
             complain(std::string(hopeless_ ? "stopped" : "stopped by a signal") + ": " + rest + " were not sent");
         }
         if (input_.has_failed() || output_failed_ || last_sent_line_) code = kLeftUndone;
-        std::fprintf(stderr, "%llu records %s\n", static_cast<unsigned long long>(acknowledged),
+        std::fprintf(stderr, "%s %s\n", counted(acknowledged, "record").c_str(),
                      arguments_.acks == "0" ? "sent, unacknowledged" : "acknowledged");
         return code;
     }

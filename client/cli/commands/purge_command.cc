@@ -8,6 +8,7 @@
 #include "client/cli/output/complaint.h"
 #include "client/cli/output/output.h"
 #include "client/cli/parse.h"
+#include "schema/support/counted.h"
 #include "schema/support/format.h"
 
 namespace sedge::cli {
@@ -69,9 +70,8 @@ std::string purges_as_json(const std::string& topic, const std::vector<Partition
 std::string purges_as_text(const std::vector<PartitionPurge>& purges) {
     std::string text;
     for (const PartitionPurge& each : purges) {
-        const std::uint64_t records = purged_records(each);
-        text += formatted("partition {}: {}{} purged; it starts at offset {}\n", each.partition.value, records,
-                          records == 1 ? " record" : " records", each.start.value);
+        text += formatted("partition {}: {} purged; it starts at offset {}\n", each.partition.value,
+                          counted(purged_records(each), "record"), each.start.value);
     }
     return text;
 }

@@ -12,6 +12,7 @@
 #include "client/cli/scaling/commands.h"
 #include "client/cli/output/table.h"
 #include "client/cli/commands/totals.h"
+#include "schema/support/counted.h"
 #include "schema/topics/automatic_settings.h"
 #include "schema/support/join.h"
 #include "schema/support/printable.h"
@@ -54,7 +55,7 @@ std::string partition_table(const TopicInfo& topic, Display display) {
 }
 
 std::string shape_text(std::size_t partitions, std::size_t replicas) {
-    return std::to_string(partitions) + (partitions == 1 ? " partition, " : " partitions, ") + std::to_string(replicas) + (replicas == 1 ? " replica" : " replicas");
+    return counted(partitions, "partition") + ", " + counted(replicas, "replica");
 }
 
 int show_topic(const Context& context, const TopicInfo& topic, const char* done, std::optional<bool> is_created = std::nullopt) {

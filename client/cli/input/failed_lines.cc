@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <iterator>
 
+#include "schema/support/counted.h"
+
 namespace sedge::cli {
 
 void FailedLines::add(std::uint64_t line) {
@@ -23,7 +25,7 @@ std::string FailedLines::text() const {
 }
 
 std::string FailedLines::text(const std::function<std::string(std::uint64_t)>& name_of) const {
-    std::string text = std::to_string(count_) + (count_ == 1 ? " record was" : " records were") + " not acknowledged: ";
+    std::string text = counted(count_, "record was", "records were") + " not acknowledged: ";
     for (const std::uint64_t line : lowest_) text.append(line == *lowest_.begin() ? "" : ", ").append(name_of(line));
     return count_ == lowest_.size() ? text : text + " and others up to " + name_of(highest_);
 }

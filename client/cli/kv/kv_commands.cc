@@ -15,6 +15,7 @@
 #include "client/key_values.h"
 #include "schema/keys/key_writes.h"
 #include "schema/keys/last_value_table.h"
+#include "schema/support/counted.h"
 #include "schema/support/format.h"
 #include "schema/support/printable.h"
 #include "schema/support/quantity.h"
@@ -239,7 +240,7 @@ int kv_watch(const Context& context, const KvArguments& arguments) {
     const bool is_complete = watch->present.is_complete;
     tell_of_wildcards(watch->present, arguments.filters);
     const std::size_t keys = std::exchange(watch->present, {}).records.size();
-    complain(formatted("{}{}; watching for changes", keys, keys == 1 ? " key has a value" : " keys have a value"));
+    complain(counted(keys, "key has", "keys have") + " a value; watching for changes");
     const int code = follow_changes(context, arguments, *printer, *watch->changes);
     return code == kDone && !is_complete ? kLeftUndone : code;
 }

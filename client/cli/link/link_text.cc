@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "client/cli/output/description.h"
+#include "schema/support/counted.h"
 #include "schema/support/format.h"
 #include "schema/support/join.h"
 #include "schema/support/printable.h"
@@ -43,7 +44,7 @@ using LinkLines = std::vector<std::pair<std::string, std::string>>;
 LinkLines link_status_lines(const LinkInfo& info, std::uint64_t now_ms) {
     const LinkStatus& status = info.status;
     const auto amount = [](std::uint64_t records, std::uint64_t bytes) {
-        return std::to_string(records) + (records == 1 ? " record, " : " records, ") + human_bytes(bytes);
+        return counted(records, "record") + ", " + human_bytes(bytes);
     };
     LinkLines lines{{"link", info.link.name}, {"state", std::string(to_string(status.state))}};
     if (const auto& stall = status.stall) {
@@ -61,7 +62,8 @@ LinkLines link_status_lines(const LinkInfo& info, std::uint64_t now_ms) {
                                               human_bytes(status.monthly_wire_bytes) + " a month");
     if (status.gaps.records > 0) {
         const std::uint64_t last_ms = status.gaps.last_ms;
-        lines.emplace_back("gaps", formatted("{} records were dropped before they were copied{}", status.gaps.records,
+        lines.emplace_back("gaps", formatted("{} dropped before being copied{}",
+                                             counted(status.gaps.records, "record was", "records were"),
                                              last_ms == 0 ? "" : ", the last " + time_since(last_ms, now_ms) + " ago"));
     }
     if (!status.divergence.empty()) lines.emplace_back("diverged", status.divergence);

@@ -17,6 +17,7 @@
 #include "schema/mqtt/mqtt_rule.h"
 #include "schema/mqtt/retained_record.h"
 #include "schema/mqtt/topic_names.h"
+#include "schema/support/counted.h"
 #include "schema/support/format.h"
 #include "schema/support/printable.h"
 #include "schema/support/text/mqtt_json.h"
@@ -279,8 +280,7 @@ int mqtt_retained_clear(const Context& context, const MqttArguments& arguments) 
     for (std::future<Delivery>& each : deliveries) {
         if (const Status status = each.get().status; !status.ok()) return report_failure(context, kWhat, status);
     }
-    const std::string count =
-        std::to_string(cleared.size()) + (cleared.size() == 1 ? " retained message" : " retained messages");
+    const std::string count = counted(cleared.size(), "retained message");
     if (!print(context.json ? mqtt_cleared_json(cleared, refused, JsonStyle::indented) : count + " cleared\n"))
         return kLeftUndone;
     if (!is_listing_whole) {

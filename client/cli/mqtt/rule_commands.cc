@@ -8,6 +8,7 @@
 #include "client/cli/output/table.h"
 #include "client/cli/sites/ticket.h"
 #include "schema/mqtt/mqtt_rule.h"
+#include "schema/support/counted.h"
 #include "schema/support/format.h"
 #include "schema/support/join.h"
 #include "schema/support/printable.h"
@@ -35,9 +36,9 @@ void follow_rules(backup::MeshCalls& calls, const MqttRulesResponse& rules) {
         if (is_uplink(each.link)) extend_uplink(calls, each.link, mqtt::all_rules(rules));
         if (each.link.push.empty() || each.status.lag_records == 0) continue;
         complain(
-            formatted("warning: the link '{}' has a lag of {} records, which the next messages of a moved MQTT topic "
+            formatted("warning: the link '{}' has a lag of {}, which the next messages of a moved MQTT topic "
                       "may overtake; publish their retained messages again once the lag is 0",
-                      each.link.name, each.status.lag_records));
+                      each.link.name, counted(each.status.lag_records, "record")));
     }
 }
 
@@ -63,8 +64,13 @@ int request_mqtt_rules(const Context& context, const RequestBody& request, const
 
 int mqtt_rule_add(const Context& context, const MqttArguments& arguments) {
     const std::string rule = "rule '" + arguments.filter + "' -> " + arguments.topic;
-    return request_mqtt_rules(context, AddMqttRuleRequest{arguments.filter, arguments.topic}, "add the rule",
-                              rule + " added", rule + " exists already");
+    const auto add = [&](backup::MeshCalls&, const MqttRulesResponse& before) {
+        const auto former = std::ranges::find(before.rules, arguments.filter, &MqttRule::filter);
+        const std::string done = former == before.rules.end() ? " added" : " replaces the one to " + former->topic;
+        return request_mqtt_rules(context, AddMqttRuleRequest{arguments.filter, arguments.topic}, "add the rule",
+                                  rule + done, rule + " exists already");
+    };
+    return with_response<MqttRulesResponse>(context, "add the rule", ListMqttRulesRequest{}, add);
 }
 
 int mqtt_rule_list(const Context& context, const MqttArguments& /*arguments*/) {

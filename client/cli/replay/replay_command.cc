@@ -13,6 +13,7 @@
 #include "client/cli/replay/commands.h"
 #include "client/cli/replay/outlet.h"
 #include "client/cli/replay/read_ahead.h"
+#include "schema/support/counted.h"
 #include "schema/support/format.h"
 
 namespace sedge::cli::replay {
@@ -108,7 +109,8 @@ class Player {
     void show_progress() {
         if (messages_ != 0)
             bar_.update(
-                {bytes_, 0, formatted("{}%, {} messages, at {}", percent_, messages_, format_iso_time_ms(last_ms_))});
+                {bytes_, 0,
+                 formatted("{}%, {}, at {}", percent_, counted(messages_, "message"), format_iso_time_ms(last_ms_))});
     }
 
     Outlet& outlet_;

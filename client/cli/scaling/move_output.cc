@@ -1,5 +1,6 @@
 #include "client/cli/scaling/move_output.h"
 
+#include "schema/support/counted.h"
 #include "schema/support/format.h"
 #include "schema/support/join.h"
 #include "schema/support/text/json_views.h"
@@ -18,7 +19,7 @@ std::string unlisted_line(const MovesResponse& moves) {
 
 }  // namespace
 
-std::string moves_text(std::uint64_t count) { return std::to_string(count) + (count == 1 ? " move" : " moves"); }
+std::string moves_text(std::uint64_t count) { return counted(count, "move"); }
 
 std::string partition_text(const MoveInfo& move) { return formatted("{}/{}", move.topic, move.partition.value); }
 

@@ -16,6 +16,7 @@
 #include "schema/keys/key_permissions.h"
 #include "schema/mqtt/mqtt_rule.h"
 #include "schema/mqtt/topic_names.h"
+#include "schema/support/counted.h"
 #include "schema/support/format.h"
 #include "schema/support/printable.h"
 #include "schema/support/unique_fd.h"
@@ -176,9 +177,6 @@ Status UserImport::apply(const std::vector<Change>& changes) {
 }
 
 std::string UserImport::summary() const {
-    const auto counted = [](std::size_t count, const char* noun) {
-        return formatted("{} {}{}", count, noun, count == 1 ? "" : "s");
-    };
     std::string text = (arguments_.is_dry_run ? "would add " : "added ") + counted(report_.users, "user") + " and " +
                        counted(report_.permissions, "permission") + "\n";
     if (!report_.omissions.empty()) text += counted(report_.omissions.size(), "line") + " cannot be carried over\n";

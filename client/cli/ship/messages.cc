@@ -3,6 +3,7 @@
 #include "client/cli/clocks.h"
 #include "client/cli/output/complaint.h"
 #include "client/cli/output/output.h"
+#include "schema/support/counted.h"
 #include "schema/support/format.h"
 #include "schema/support/text/json_views.h"
 
@@ -72,7 +73,8 @@ void Messages::report(const std::string& path, const Loss& loss) {
         complain(path +
                  " was rewritten, and not all of its old lines can be told from new ones: some may be stored twice");
     if (loss.bytes == 0 && !loss.may_be_more) return;
-    const std::string amount = formatted("{}{} bytes of lines", loss.may_be_more ? "at least " : "", loss.bytes);
+    const std::string amount =
+        formatted("{}{} of lines", loss.may_be_more ? "at least " : "", counted(loss.bytes, "byte"));
     const std::string advice =
         loss.foreign_archive.empty()
             ? "keep more rotated files readable beside it, as NAME.1 or NAME-DATE"
@@ -92,8 +94,10 @@ void Messages::summarize(const Shipper& shipper) const {
                                     {"waiting_bytes", waiting ? json_views::Json(*waiting) : json_views::Json()}}));
         return;
     }
-    complain(formatted("{}: {} records acknowledged{}", shipper.path(), shipper.records(),
-                       waiting > 0U ? formatted("; {} bytes wait for a line end or the next start", *waiting) : ""));
+    complain(formatted(
+        "{}: {} acknowledged{}", shipper.path(), counted(shipper.records(), "record"),
+        waiting > 0U ? formatted("; {} for a line end or the next start", counted(*waiting, "byte waits", "bytes wait"))
+                     : ""));
 }
 
 }  // namespace sedge::cli::ship

@@ -11,6 +11,7 @@
 #include "client/cli/sites/pulled_commands.h"
 #include "client/cli/sites/ticket.h"
 #include "client/key_values.h"
+#include "schema/support/counted.h"
 #include "schema/support/format.h"
 #include "schema/support/join.h"
 #include "schema/support/printable.h"
@@ -79,8 +80,8 @@ std::string site_description(const SiteInfo& site, std::optional<std::uint64_t> 
                      {{"release", report.release},
                       {"calls every", format_duration_ms(report.interval_ms)},
                       {"complete until", time_cell(report.complete_until_ms)},
-                      {"lag", formatted("{} records, {}", report.lag_records, human_bytes(report.lag_bytes))},
-                      {"gaps", std::to_string(report.gap_records) + " records"},
+                      {"lag", counted(report.lag_records, "record") + ", " + human_bytes(report.lag_bytes)},
+                      {"gaps", counted(report.gap_records, "record")},
                       {"problems", report.problems.empty() ? "none" : join(report.problems, ", ")}});
     }
     if (!site.former_mesh.empty()) lines.emplace_back("has replaced", site.former_mesh);

@@ -9,7 +9,7 @@
 #include "client/cli/output/output.h"
 #include "client/cli/parse.h"
 #include "client/cli/stop_signal.h"
-#include "schema/support/format.h"
+#include "schema/support/counted.h"
 #include "schema/support/printable.h"
 #include "schema/support/quantity.h"
 
@@ -54,7 +54,7 @@ int report_transaction(const Context& context, const std::string& id, const Tran
     if (result.is_committed()) {
         outcome = "committed";
         code = kDone;
-        std::fputs((formatted("{} records committed in transaction {}\n", records, printable(id))).c_str(), stderr);
+        std::fputs((counted(records, "record") + " committed in transaction " + printable(id) + "\n").c_str(), stderr);
     } else if (result.maybe_committed) {
         outcome = "unknown";
         code = kTimedOut;

@@ -6,6 +6,7 @@
 #include "node/core/log/topic/placement.h"
 #include "node/core/log/topic/topic_defaults.h"
 #include "node/core/planning/eligible_nodes.h"
+#include "schema/support/counted.h"
 #include "schema/support/format.h"
 
 namespace sedge::node {
@@ -203,9 +204,9 @@ std::string EvacuationPlanner::Run::no_place_text(const Topic& topic, std::size_
         if (remaining_nodes_ < topic.description.config.required_replicas() || settings.empty())
             settings += " min_insync=" + remaining;
         return formatted(
-            "topic '{}' has {} replicas, and only {}{} would remain to hold them: add a node, or run `sedge topic "
+            "topic '{}' has {}, and only {} would remain to hold them: add a node, or run `sedge topic "
             "alter {}{}`",
-            name, part.replicas.size(), remaining, remaining_nodes_ == 1 ? " node" : " nodes", name, settings);
+            name, counted(part.replicas.size(), "replica"), counted(remaining_nodes_, "node"), name, settings);
     }
     return formatted(
         "no other node can take {} ({} bytes), because those without a replica of it are not running or lack the "

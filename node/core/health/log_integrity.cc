@@ -6,6 +6,7 @@
 #include "node/core/log/replica_log.h"
 #include "node/core/log/topic/placement.h"
 #include "node/core/report/health_kinds.h"
+#include "schema/support/counted.h"
 #include "schema/support/format.h"
 
 namespace sedge::node {
@@ -38,9 +39,10 @@ LogIntegrity::LogIntegrity(const CoreContext& context, PeerSender& peers, DiskRe
 void LogIntegrity::on_start(const Startup& startup) {
     scrubber_.start(startup.now.monotonic_ms);
     if (startup.journal_gaps == 0) return;
-    storage_.on_missing_entries({HealthKind("quarantine"), options_.node_name,
-                                 std::to_string(startup.journal_gaps) +
-                                     " entries of the journal were missing at the start; see the log of the start"});
+    storage_.on_missing_entries(
+        {HealthKind("quarantine"), options_.node_name,
+         counted(startup.journal_gaps, "entry of the journal was", "entries of the journal were") +
+             " missing at the start; see the log of the start"});
 }
 
 void LogIntegrity::on_tick(Now now) {

@@ -6,6 +6,7 @@
 #include "node/core/log/origins/origin_report.h"
 #include "node/core/report/health_text.h"
 #include "schema/remote/delivery_texts.h"
+#include "schema/support/counted.h"
 #include "schema/support/format.h"
 
 namespace sedge::node {
@@ -40,9 +41,9 @@ void add_link_problems(Now now, const LinkDirectory& directory, const LinkStatus
             all.push_back({HealthKind("link_cursor_forgotten"), link.name, status.delivery});
         if (status.dead_letters > 0) {
             all.push_back({HealthKind("link_dead_letters"), link.name,
-                           formatted("the far side has refused {} records for good; the topic '{}' has them, with the "
-                                     "causes in their headers",
-                                     status.dead_letters, link.remote.dead_letter)});
+                           formatted("the far side has refused {} for good; the topic '{}' has each, with the "
+                                     "cause in its headers",
+                                     counted(status.dead_letters, "record"), link.remote.dead_letter)});
         }
         if (std::string text = unsealed_secret_text(each, keyring); !text.empty())
             all.push_back({HealthKind("link_secret_unsealed"), link.name, std::move(text)});

@@ -32,7 +32,8 @@ constexpr std::array kLimitRows{
     LimitRow{LimitId::link_bytes, "link_bytes", kOfMesh, "bytes for the definitions of links",
              "use patterns with '*', or delete links"},
     LimitRow{LimitId::sites, "sites", kOfMesh, "sites",
-             "forget those that are gone (sedge site forget), or raise --segment-bytes on all nodes to 16MB"},
+             "forget those that are gone (sedge site forget), or add a hub; larger segments (--segment-bytes) raise "
+             "only a limit that is below 4000"},
     LimitRow{LimitId::groups, "groups", kOfMesh, "consumer groups", kDeleteGroups},
     LimitRow{LimitId::group_offsets, "group_offsets", kOfMesh, "committed offsets of groups", kDeleteGroups},
     LimitRow{LimitId::group_metadata, "group_metadata", kOfMesh, "bytes for the metadata of groups' offsets",

@@ -5,6 +5,7 @@
 
 #include "node/core/log/topic/placement.h"
 #include "node/core/log/topic/topic_defaults.h"
+#include "schema/support/counted.h"
 #include "schema/support/format.h"
 #include "schema/support/quantity.h"
 
@@ -24,9 +25,8 @@ Status parse_count(std::string_view key, std::string_view value, std::uint32_t m
 }
 
 std::string eligible_text(const MeshSnapshot& mesh) {
-    const std::size_t nodes = mesh.eligible.size();
-    return formatted("this mesh has {}{} that can take replicas (alive, no witness, not drained, disk not full)", nodes,
-                     nodes == 1 ? " node" : " nodes");
+    return formatted("this mesh has {} that can take replicas (alive, no witness, not drained, disk not full)",
+                     counted(mesh.eligible.size(), "node"));
 }
 
 Status change_replicas(std::uint32_t replicas, MeshSnapshot& mesh, TopicDescription& topic) {
@@ -149,9 +149,8 @@ Status apply_topic_change(const TopicChange& change, std::optional<MeshSnapshot>
 
 Status check_min_insync(const TopicConfig& config, std::size_t replicas) {
     if (config.required_replicas() <= replicas) return {};
-    return {ErrorCode::invalid_config,
-            formatted("min_insync={}: the topic has {}{}, so {} is the most", config.min_insync, replicas,
-                      replicas == 1 ? " replica" : " replicas", replicas)};
+    return {ErrorCode::invalid_config, formatted("min_insync={}: the topic has {}, so {} is the most",
+                                                 config.min_insync, counted(replicas, "replica"), replicas)};
 }
 
 }  // namespace sedge::node

@@ -46,7 +46,7 @@ void Arguments::read_query(std::string_view query) {
 void Arguments::read_json(std::string_view json) {
     auto root = parse_json(json, http_limits::kMaxArgumentValues);
     if (!root.ok()) {
-        syntax_error_ = {ErrorCode::bad_request, "the body is not JSON " + root.status().message};
+        syntax_error_ = {ErrorCode::bad_request, "the body " + root.status().message};
     } else if (root->kind != JsonNode::Kind::object) {
         syntax_error_ = {ErrorCode::bad_request, "the body must be a JSON object"};
     } else {

@@ -103,12 +103,12 @@ Status RecordCollector::add_json(LineSplitter& lines) {
         const auto document = parse_json(line, http_limits::kMaxJsonValues);
         if (!document.ok() && records_.empty()) break;
         if (!document.ok()) {
-            return {ErrorCode::bad_request, formatted("line {} is not JSON {}", number, document.status().message)};
+            return {ErrorCode::bad_request, formatted("line {} {}", number, document.status().message)};
         }
         if (Status status = add_document(*document); !status.ok()) return status;
     }
     if (!records_.empty()) return {};
-    return {ErrorCode::bad_request, "the body is not JSON " + whole.status().message};
+    return {ErrorCode::bad_request, "the body " + whole.status().message};
 }
 
 Status RecordCollector::add_document(const JsonNode& document) {

@@ -9,6 +9,7 @@
 #include "node/io/os/log.h"
 #include "node/io/os/wall_clock.h"
 #include "schema/mqtt/visit_record.h"
+#include "schema/support/counted.h"
 #include "schema/support/printable.h"
 
 namespace sedge::node {
@@ -122,8 +123,8 @@ void MqttReport::add_problems(const std::string& node, std::vector<HealthProblem
     } else if (counters_.awaiting_memory != 0 && now_ms >= awaiting_memory_since_ms_ + kAwaitedMemoryToldMs) {
         problems.push_back({HealthKind("mqtt_falling_behind"), node,
                             "large MQTT messages take turns for the node's memory, and " +
-                                std::to_string(counters_.awaiting_memory) +
-                                " clients wait. To serve more at once, raise --max-memory"});
+                                counted(counters_.awaiting_memory, "client waits", "clients wait") +
+                                ". To serve more at once, raise --max-memory"});
     }
     if (last_gap_ms_ && now_ms < *last_gap_ms_ + kMqttGapToldMs) {
         problems.push_back({HealthKind("mqtt_skipping"), node,

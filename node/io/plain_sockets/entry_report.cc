@@ -4,6 +4,7 @@
 
 #include "node/core/report/health_kinds.h"
 #include "node/io/os/log.h"
+#include "schema/support/counted.h"
 #include "schema/support/format.h"
 
 namespace sedge::node {
@@ -22,7 +23,7 @@ void track_since(std::optional<std::uint64_t>& since_ms, bool holds, std::uint64
 EntryReport::EntryReport(const gateway::ZmqEntry& entry)
     : entry_(entry),
       name_(name_of(entry)),
-      peer_limit_reason_(formatted("{} has {} connections; further peers wait", name_, entry.max_peers)),
+      peer_limit_reason_(formatted("{} has {}; further peers wait", name_, counted(entry.max_peers, "connection"))),
       peer_limit_("max_peers", peer_limit_reason_) {}
 
 void EntryReport::update(std::uint64_t now_ms, gateway::BridgeStatus bridge, PlainSocket::Statistics socket) {
@@ -133,9 +134,9 @@ std::string EntryReport::stuck_cause() const {
         return "the peer's machine has not answered for 30 s; the node gives the connection up after five minutes";
     if (socket_.gate.is_holding && socket_.gate.open < entry_.max_peers)
         return formatted(
-            "the limit of open files leaves the entry only {} peers, and further ones wait; raise that limit, and "
+            "the limit of open files leaves the entry only {}, and further ones wait; raise that limit, and "
             "restart the node",
-            socket_.gate.open);
+            counted(socket_.gate.open, "peer"));
     return has_lasted(refused_since_ms_) ? socket_.trouble.cause : "";
 }
 

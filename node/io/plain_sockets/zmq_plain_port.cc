@@ -146,8 +146,8 @@ Admission ZmqPlainPort::admission_for(const gateway::ZmqEntry& config) {
         if (config.is_input())
             identity.keys = broker_->users().permitted_keys(*principal, Operation::write, config.topic);
         const Operation operation = config.is_input() ? Operation::write : Operation::read;
-        if (identity.keys.empty() && !broker_->allows(*principal, operation, ResourceKind::topic, config.topic))
-            return std::nullopt;
+        identity.is_authorized =
+            !identity.keys.empty() || broker_->allows(*principal, operation, ResourceKind::topic, config.topic);
         return identity;
     };
     admission.knows_all_keys = [this] { return broker_->knows_users(now_); };

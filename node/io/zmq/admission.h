@@ -17,6 +17,7 @@ struct Identity {
     Principal principal;
     std::string user;                 // for the log
     std::vector<std::string> keys{};  // at a plain socket, the filters of those that it may write; empty: all
+    bool is_authorized = true;        // false refuses the key of a known user
 };
 
 struct Admission {

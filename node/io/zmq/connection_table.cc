@@ -117,6 +117,10 @@ ZapHandler::Verdict ConnectionTable::admit(Connection& connection, const CurveKe
         return Verdict::unknown_key;
     }
     connection.identity = *identity;
+    if (!identity->is_authorized) {
+        refuse(connection, Refusal::not_authorized, key);
+        return Verdict::unknown_key;
+    }
     if (!apply_quotas(connection)) {
         refuse(connection, Refusal::connection_quota, key);
         return Verdict::over_quota;
@@ -152,7 +156,7 @@ std::vector<ConnectionNumber> ConnectionTable::revoke_invalid() {
     for (auto& [number, connection] : connections_) {
         if (!connection.key || connection.is_refused) continue;
         const auto identity = authenticate(*connection.key);
-        if (identity && identity->principal == connection.identity.principal) {
+        if (identity && identity->is_authorized && identity->principal == connection.identity.principal) {
             connection.identity.keys = identity->keys;
             continue;
         }

@@ -18,6 +18,7 @@ constexpr std::array<RefusalText, kRefusalReasons> kRefusalTexts{{
     {"no_keys_here", "the peer uses keys, and this port has none"},
     {"wrong_mesh_key", "the peer has another mesh key than this node"},
     {"unknown_key", "the peer's key is not allowed at this port"},
+    {"not_authorized", "the user may not use this socket's topic; see `sedge acl allow`"},
     {"connection_quota", "the user has as many connections to this node as its quota allows"},
     {"revoked", "the connection was closed because its key is no longer allowed"},
     {"unchecked", "libzmq did not ask the ZAP handler; this is a bug"},

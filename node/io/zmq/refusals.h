@@ -14,6 +14,7 @@ enum class Refusal : std::uint8_t {
     no_keys_here,      // the peer wants CURVE or another mechanism, and the port has no keys
     wrong_mesh_key,    // the peer's CURVE server key is not this port's
     unknown_key,       // the peer's own key is not allowed here
+    not_authorized,    // the key's user lacks the permission for this socket
     connection_quota,  // the user has too many connections
     revoked,           // the key of an open connection is no longer allowed
     unchecked,         // libzmq finished a handshake without asking the ZAP handler

@@ -40,7 +40,7 @@ class JsonTreeBuilder final : public nlohmann::json_sax<nlohmann::json> {
         cause = cause.substr(0, cause.find("; last read"));
         const std::size_t dash = cause.find(" - ");
         cause.remove_prefix(dash != std::string_view::npos ? dash + 3 : cause.find("] ") + 2);
-        error_ = formatted("at byte {}: {}", position, std::string(cause.substr(0, kMostCauseBytes)));
+        error_ = formatted("is not JSON at byte {}: {}", position, std::string(cause.substr(0, kMostCauseBytes)));
         return false;
     }
 
@@ -56,14 +56,14 @@ class JsonTreeBuilder final : public nlohmann::json_sax<nlohmann::json> {
     }
 
     bool count_node() {
-        if (++nodes_ > max_nodes_) error_ = formatted("with more than {} values", max_nodes_);
+        if (++nodes_ > max_nodes_) error_ = formatted("has more than {} JSON values", max_nodes_);
         return error_.empty();
     }
 
     bool begin_nested(Kind kind) {
         open_.push_back({kind, std::exchange(name_, {}), {}, {}});
         if (kind == Kind::object && nodes_ < kUsualMembers) open_.back().children.reserve(kUsualMembers);
-        if (open_.size() - 1 > kMaxJsonDepth) error_ = formatted("nested deeper than {} levels", kMaxJsonDepth);
+        if (open_.size() - 1 > kMaxJsonDepth) error_ = formatted("nests JSON deeper than {} levels", kMaxJsonDepth);
         return count_node();
     }
 
@@ -122,10 +122,10 @@ void append_compact_json(const JsonNode& node, std::string& out) {
 [[gnu::flatten]] Result<JsonNode> parse_json(std::string_view text, std::size_t max_nodes) {
     // The library takes a zero byte for the end of its input, and would ignore the rest.
     if (const std::size_t zero = text.find('\0'); zero != std::string_view::npos)
-        return Status{ErrorCode::bad_request, formatted("at byte {}: a zero byte", zero + 1)};
+        return Status{ErrorCode::bad_request, formatted("is not JSON at byte {}: a zero byte", zero + 1)};
     JsonTreeBuilder builder(max_nodes);
     if (!nlohmann::json::sax_parse(text.begin(), text.end(), &builder))
-        return Status{ErrorCode::bad_request, is_utf8(as_bytes(text)) ? builder.error() : "it " + not_utf8(false)};
+        return Status{ErrorCode::bad_request, is_utf8(as_bytes(text)) ? builder.error() : not_utf8(false)};
     return builder.take_root();
 }
 

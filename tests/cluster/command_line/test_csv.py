@@ -135,7 +135,7 @@ def test_a_loggers_export(sedge):
         (200, '"$@" large', 2, b"memory"),
         (200, 'cat large | "$@"', 2, b"memory"),
         (600, 'cat large large | "$@"', 2, b"at most 256 MB"),
-        (600, 'cat large | "$@"', 0, b"1 records"),
+        (600, 'cat large | "$@"', 0, b"1 record "),
     ],
 )
 def test_large_input_on_a_small_machine(sedge, memory_mb, script, code, said):

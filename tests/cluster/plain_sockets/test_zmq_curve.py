@@ -1,6 +1,7 @@
 """Plain sockets with CURVE: as a server for the users of the mesh, and as a client."""
 
 import contextlib
+import re
 
 import zmq
 
@@ -34,6 +35,7 @@ def test_only_users_with_permission_pass_and_only_while_they_have_it(new_node, s
                 sockets.open(zmq.PUSH, into, keys=pushing, reconnect_ivl=-1).send(b"forbidden", zmq.NOBLOCK)
             outsiders.append(sockets.open(zmq.PULL, out, keys=pulling, reconnect_ivl=-1))
         wait_until(lambda: refusals(node, "pull") == refusals(node, "push") == 3, "the outsiders are refused")
+        wait_until(lambda: re.search("reason=not_authorized .* user=reader ", node.log()), "the user in the log")
 
         push, pull = sockets.open(zmq.PUSH, into, keys=writer), sockets.open(zmq.PULL, out, keys=reader)
         push.send_multipart([b"k", b"allowed"])

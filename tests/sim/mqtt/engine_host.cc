@@ -205,7 +205,7 @@ void EngineHost::close(mq::ConnectionNumber connection) {
 
 void EngineHost::on_problem(mq::MqttProblem problem, mq::ConnectionNumber connection, std::string_view detail) {
     ++around_.problems[problem];
-    if (detail.starts_with("the will of the client") && connection != 0) {
+    if (detail.contains("the will of the client") && connection != 0) {
         const MqttSocket& socket = *connection_of(connection).socket;
         around_.dropped_wills.insert(socket.label);
         if (socket.overtaken_by) around_.dropped_wills.emplace(socket.label.first, *socket.overtaken_by + 1);

@@ -24,7 +24,7 @@ Subscribe with_bridge_options(Subscribe subscribe) {
 ClientSession::ClientSession(SessionServices& services, SessionOwner& owner, ConnectionNumber connection)
     : LeaseHolder(services.context.tasks),
       owner_(owner),
-      core_{services, *this, ClientWire(services.context, connection)},
+      core_{services, *this, ClientWire(services.context, connection, core_.lease)},
       intake_(core_),
       deadline_ms_(services.context.now_ms() + kConnectTimeoutMs),
       phase_(Phase::connecting) {}

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "node/gateway/mqtt/base/engine_limits.h"
+#include "schema/support/format.h"
 
 namespace sedge::gateway::mqtt {
 namespace {
@@ -12,9 +13,10 @@ constexpr std::size_t kInputProgressBytes = 1024;
 
 }  // namespace
 
-ClientWire::ClientWire(EngineContext& context, ConnectionNumber connection)
+ClientWire::ClientWire(EngineContext& context, ConnectionNumber connection, const std::shared_ptr<SessionLease>& lease)
     : context_(context),
       connection_(connection),
+      lease_(lease),
       decoder_(context.options.max_packet_bytes),
       heard_ms_(context.now_ms()),
       is_open_(connection != 0),
@@ -77,7 +79,10 @@ void ClientWire::decode(ByteView input, PacketHandler& handler) {
         if (std::holds_alternative<NeedMore>(decoded)) return;
         if (const auto* error = std::get_if<DecodeError>(&decoded)) {
             const bool is_too_large = error->reason == Reason::packet_too_large;
-            return fail(error->reason, is_too_large ? MqttProblem::too_large : MqttProblem::malformed, error->cause);
+            report(is_too_large ? MqttProblem::too_large : MqttProblem::malformed,
+                   error->topic.empty() ? std::string(error->cause)
+                                        : formatted("{}: '{}'", error->cause, excerpt(error->topic)));
+            return close(error->reason, error->cause);
         }
         if (handler.on_packet(std::get<Packet>(decoded)) == Handling::done) {
             if (turn_bytes_ != 0) end_turn();
@@ -266,7 +271,10 @@ void ClientWire::fail(Reason reason, MqttProblem problem, std::string_view cause
 }
 
 void ClientWire::report(MqttProblem problem, std::string_view cause) {
-    context_.environment.on_problem(problem, has_socket_ ? connection_ : 0, cause);
+    const std::string client =
+        lease_ ? formatted("client '{}': ", excerpt(std::string_view(lease_->id()).substr(kClientIdPrefix.size())))
+               : "";
+    context_.environment.on_problem(problem, has_socket_ ? connection_ : 0, client + std::string(cause));
 }
 
 }  // namespace sedge::gateway::mqtt

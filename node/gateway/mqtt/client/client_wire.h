@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -32,8 +33,9 @@ class PacketHandler {
 
 class ClientWire {
   public:
-    // Without a connection, which is 0, the wire is closed from the start.
-    ClientWire(EngineContext& context, ConnectionNumber connection);
+    // Without a connection, which is 0, the wire is closed from the start. `lease` is the session's, and names the
+    // client in reports once it is set.
+    ClientWire(EngineContext& context, ConnectionNumber connection, const std::shared_ptr<SessionLease>& lease);
     ~ClientWire();
     ClientWire(const ClientWire&) = delete;
     ClientWire& operator=(const ClientWire&) = delete;
@@ -127,6 +129,7 @@ class ClientWire {
 
     EngineContext& context_;
     const ConnectionNumber connection_;
+    const std::shared_ptr<SessionLease>& lease_;
     PacketDecoder decoder_;
     Buffer backlog_;
     Buffer output_;

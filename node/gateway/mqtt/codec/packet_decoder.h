@@ -21,6 +21,7 @@ namespace sedge::gateway::mqtt {
 struct DecodeError {
     Reason reason = Reason::malformed_packet;  // for CONNACK or DISCONNECT
     std::string_view cause{};                  // for a person; a string literal
+    std::string_view topic{};                  // the invalid one, if any; valid as long as a Packet's views
 };
 
 // The input ended before the end of a packet.

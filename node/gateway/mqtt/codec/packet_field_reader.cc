@@ -7,8 +7,8 @@
 
 namespace sedge::gateway::mqtt {
 
-void PacketFieldReader::fail(Reason reason, std::string_view cause) {
-    if (!error_) error_ = DecodeError{reason, cause};
+void PacketFieldReader::fail(Reason reason, std::string_view cause, std::string_view topic) {
+    if (!error_) error_ = DecodeError{reason, cause, topic};
     if (!reads_on_) rest_ = {};
 }
 

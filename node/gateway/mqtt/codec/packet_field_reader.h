@@ -30,7 +30,7 @@ class PacketFieldReader {
     // Leaves out the invalid ones, and all behind one whose length is not known.
     void valid_properties(PacketType carrier, Properties& values);
 
-    void fail(Reason reason, std::string_view cause);
+    void fail(Reason reason, std::string_view cause, std::string_view topic = {});
     void require(bool holds, Reason reason, std::string_view cause) {
         if (!holds) fail(reason, cause);
     }

@@ -104,7 +104,7 @@ class BodyParser {
     }
 
     void check_topic_name(std::string_view name) {
-        if (const auto problem = topic_name_problem(name)) in_.fail(Reason::topic_name_invalid, *problem);
+        if (const auto problem = topic_name_problem(name)) in_.fail(Reason::topic_name_invalid, *problem, name);
     }
 
     void read_protocol(Connect& packet) {
