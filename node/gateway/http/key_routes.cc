@@ -5,6 +5,7 @@
 #include "node/gateway/http/routes.h"
 #include "schema/keys/key_writes.h"
 #include "schema/keys/last_value_table.h"
+#include "schema/mqtt/retained_record.h"
 #include "schema/support/format.h"
 #include "schema/support/printable.h"
 #include "schema/support/quantity.h"
@@ -82,6 +83,7 @@ class KeyChange : public std::enable_shared_from_this<KeyChange> {
 
     ApiCall& call_;
     const std::optional<std::string> value_;
+    const bool retains_ = call_.arguments().flag("retain");
     KeyCondition condition_;
     bool must_exist_ = false;  // If-Match: *
     std::uint64_t timestamp_ms_ = call_.request().wall_ms;
@@ -133,9 +135,11 @@ void KeyChange::send(const KeyWrite& plan, RequestChannel::Handler handler) {
     request.min_offset = plan.min_offset;
     request.is_put = value_.has_value();
     const std::optional<ByteView> value = value_ ? std::optional(as_bytes(*value_)) : std::nullopt;
-    if (value && value->size() > kMaxPlainValueBytes) {
+    if (retains_ || (value && value->size() > kMaxPlainValueBytes)) {
+        std::vector<RecordHeader> headers;
+        if (retains_) headers.push_back({sedge::mqtt::kRetainHeader, as_bytes("1")});
         BatchBuilder batch;
-        batch.add(timestamp_ms_, key_of(call_), value);
+        batch.add(timestamp_ms_, key_of(call_), value, headers);
         return call_.send(request, std::move(handler), batch.finish());
     }
     request.key = key_of(call_);

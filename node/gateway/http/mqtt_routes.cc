@@ -1,4 +1,5 @@
 // The routes about MQTT clients, rules and retained messages. All are read from the mesh, so any node serves them.
+#include <algorithm>
 #include <memory>
 
 #include "node/gateway/http/api_call.h"
@@ -8,6 +9,8 @@
 #include "schema/mqtt/client_page.h"
 #include "schema/mqtt/retained_record.h"
 #include "schema/msgpack.h"
+#include "schema/support/join.h"
+#include "schema/support/text/ascii.h"
 #include "schema/support/text/mqtt_json.h"
 #include "schema/topics/mqtt_topics.h"
 
@@ -20,14 +23,46 @@ void respond_without_client(ApiCall& call) {
     call.respond(error_response({ErrorCode::bad_request, "the mesh has no session of this MQTT client"}, 404));
 }
 
+struct ClientSearch {
+    std::string text;  // in lower case
+    std::vector<std::string_view> ids, users;
+    std::size_t limit = 0;
+    std::vector<MqttClientInfo> found{};
+
+    bool names_any() const { return !ids.empty() || !users.empty(); }
+    bool matches(const MqttClientInfo& client) const {
+        if (names_any() && !std::ranges::contains(ids, client.id) && !std::ranges::contains(users, client.user))
+            return false;
+        return lower_case(join({client.id, client.state, client.user, client.address}, "\n")).contains(text);
+    }
+};
+
+// Each native request reads all sessions, so a search asks for the largest pages.
+void search_mqtt_clients(ApiCall& call, std::string after, const std::shared_ptr<ClientSearch>& search) {
+    const bool is_filtered = search->names_any() || !search->text.empty();
+    if (!after.empty()) after.push_back('\0');
+    const ListMqttClientsRequest request{
+        std::move(after), is_filtered ? limits::kMaxListedMqttClients : static_cast<std::uint32_t>(search->limit)};
+    call.ask<MqttClientsResponse>(request, [&call, search, is_filtered](const MqttClientsResponse& page) {
+        for (const MqttClientInfo& each : page.clients) {
+            if (!search->matches(each)) continue;
+            if (search->found.size() == search->limit) return call.respond(mqtt_clients_json(search->found, true));
+            search->found.push_back(each);
+        }
+        if (is_filtered && page.more && !page.clients.empty())
+            return search_mqtt_clients(call, page.clients.back().id, search);
+        call.respond(mqtt_clients_json(search->found, page.more));
+    });
+}
+
 void list_mqtt_clients(ApiCall& call) {
-    std::string first(call.arguments().text("after").value_or(""));
-    if (!first.empty()) first.push_back('\0');
+    Arguments& arguments = call.arguments();
     const std::uint64_t limit =
-        call.arguments().number("limit", 1, http_limits::kMaxPageItems).value_or(http_limits::kDefaultPageItems);
-    call.ask<MqttClientsResponse>(
-        ListMqttClientsRequest{first, static_cast<std::uint32_t>(limit)},
-        [&call](const MqttClientsResponse& page) { call.respond(mqtt_clients_json(page.clients, page.more)); });
+        arguments.number("limit", 1, http_limits::kMaxPageItems).value_or(http_limits::kDefaultPageItems);
+    search_mqtt_clients(
+        call, std::string(arguments.text("after").value_or("")),
+        std::make_shared<ClientSearch>(lower_case(arguments.text("find").value_or("")), arguments.texts("id"),
+                                       arguments.texts("user"), static_cast<std::size_t>(limit)));
 }
 
 void describe_mqtt_client(ApiCall& call) {

@@ -25,6 +25,9 @@ def test_clients_are_listed_in_pages_and_described(new_node):
     wait_until(lambda: page("&after=ab") == ([("gone", "departed", 0), (odd, "absent", 1)], True), "the second page")
     assert page("&after=gone") == ([(odd, "absent", 1), ("sensor", "connected", 0)], False)
     assert page("") == ([("a", "absent", 1), ("ab", "absent", 1)], True)
+    assert page("&find=ABSENT") == ([("a", "absent", 1), ("ab", "absent", 1)], True)
+    assert page("&find=absent&after=a") == ([("ab", "absent", 1), (odd, "absent", 1)], False)
+    assert page("&id=a&id=gone&user=nobody") == ([("a", "absent", 1), ("gone", "departed", 0)], False)
     described = api.get(f"/mqtt/clients/{quote(odd, safe='')}")
     assert described == Sedge(node).json("mqtt", "client", "describe", odd)
     assert described["subscriptions"] == [{"filter": "t/#", "qos": 1}]
