@@ -15,7 +15,7 @@ from pathlib import Path
 import msgpack
 
 from harness import Node, Nodes, Sedge, wait_until
-from harness.browser import Browser
+from harness.browser import Browser, start_chromium
 from http_client import Api
 
 NAMES = ["boiler-room", "gate", "hall-1", "hall-2", "office"]
@@ -81,6 +81,7 @@ def take_pictures(browser: Browser, nodes: Nodes, folder: Path) -> None:
     load = threading.Thread(target=write_readings, args=(sedge, stop))
     load.start()
     try:
+        browser.resize(1200, 900)
         browser.open(first)
         wait_until(lambda: any(text.startswith("4") for text in browser.texts(".x-axis span")), "plots of 40 seconds")
         save(browser, folder / "mesh")
@@ -102,7 +103,7 @@ def take_pictures(browser: Browser, nodes: Nodes, folder: Path) -> None:
 def main(folder: Path) -> None:
     folder.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory() as scratch:
-        nodes, browser = Nodes(Path(scratch)), Browser(Path(scratch) / "profile")
+        nodes, browser = Nodes(Path(scratch)), Browser(start_chromium(Path(scratch) / "profile"))
         try:
             take_pictures(browser, nodes, folder)
         finally:

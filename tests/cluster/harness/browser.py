@@ -1,4 +1,4 @@
-"""The web console in headless Chromium."""
+"""The web console in a headless browser: Chromium, unless a test brings another driver."""
 
 import os
 import shutil
@@ -9,6 +9,7 @@ from selenium import webdriver
 from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
+from selenium.webdriver.support.select import Select
 
 from .node import wait_until
 
@@ -32,16 +33,21 @@ def chromium_missing():
     return None if shutil.which("chromium") and shutil.which("chromedriver") else "needs chromium and chromedriver"
 
 
+def start_chromium(profile):
+    options = webdriver.ChromeOptions()
+    options.binary_location = shutil.which("chromium")
+    for flag in [*FLAGS, f"--user-data-dir={profile}", *(["--no-sandbox"] if os.geteuid() == 0 else [])]:
+        options.add_argument(flag)
+    options.accept_insecure_certs = True  # the tests make their own
+    options.set_capability("goog:loggingPrefs", {"browser": "ALL"})
+    return webdriver.Chrome(service=Service(shutil.which("chromedriver")), options=options)
+
+
 class Browser:
-    def __init__(self, profile):
-        options = webdriver.ChromeOptions()
-        options.binary_location = shutil.which("chromium")
-        for flag in [*FLAGS, f"--user-data-dir={profile}", *(["--no-sandbox"] if os.geteuid() == 0 else [])]:
-            options.add_argument(flag)
-        options.accept_insecure_certs = True  # the tests make their own
-        options.set_capability("goog:loggingPrefs", {"browser": "ALL"})
-        self.driver = webdriver.Chrome(service=Service(shutil.which("chromedriver")), options=options)
-        self.resize(1200, 900)
+    """resize(), set_time_zone(), download() and script_errors() need Chromium."""
+
+    def __init__(self, driver):
+        self.driver = driver
 
     def open(self, node, page="", scheme="http"):
         self.driver.get(f"{scheme}://127.0.0.1:{node.port + 79}/#/{page}")
@@ -59,6 +65,9 @@ class Browser:
     def texts(self, selector):
         return self.script("return [...document.querySelectorAll(arguments[0])].map(e => e.textContent)", selector)
 
+    def visible_text(self):
+        return self.script("return document.querySelector('main').innerText")
+
     def rows(self, table):
         """The cells of the table with that label."""
         code = "return [...document.querySelectorAll(arguments[0])].map(r => [...r.cells].map(c => c.textContent))"
@@ -75,7 +84,16 @@ class Browser:
 
     def fill(self, selector, *keys):
         """Types over the text of an input."""
-        self.find(selector).send_keys(Keys.CONTROL, "a", Keys.NULL, *keys)
+        element = self.find(selector)
+        element.send_keys(Keys.CONTROL, "a")
+        element.send_keys(*keys)
+
+    def choose(self, selector, text):
+        Select(self.find(selector)).select_by_visible_text(text)
+
+    def submit(self):
+        """Presses the main button of the dialog."""
+        self.find("dialog .primary").click()
 
     def sign_in(self, user, password):
         self.find("[name=user]").send_keys(user, Keys.TAB, password, Keys.ENTER)
@@ -105,7 +123,7 @@ class Browser:
 def chromium_fixture(tmp_path_factory):
     if reason := chromium_missing():
         pytest.skip(reason)
-    started = Browser(tmp_path_factory.mktemp("profile"))
+    started = Browser(start_chromium(tmp_path_factory.mktemp("profile")))
     yield started
     started.close()
 

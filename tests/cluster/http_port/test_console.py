@@ -4,7 +4,6 @@ import subprocess
 
 import pytest
 from selenium.webdriver.common.keys import Keys
-from selenium.webdriver.support.select import Select
 
 from backup_support import numbered
 from harness import Client, Mesh, Sedge, wait_until
@@ -50,8 +49,12 @@ def test_the_mesh_page_shows_leaders_and_a_dead_node(new_node, browser):
 
     mesh.nodes[0].kill()
     browser.wait_for("does not respond", "#trouble")
+    assert "state is unknown" in browser.visible_text() and "The mesh" not in browser.visible_text()
+    links = browser.script("return [...document.querySelectorAll('#trouble a')].map(e => e.href)")
+    assert links == [f"http://127.0.0.1:{each.port + 79}/#/" for each in mesh.nodes[1:]]
     mesh.nodes[0].start()
-    wait_until(lambda: browser.texts("#trouble") == [""], "the console goes on by itself")
+    wait_until(lambda: "The mesh" in browser.visible_text(), "the console goes on by itself")
+    assert browser.texts("#trouble") == [""]
 
 
 def test_topics_have_rates_and_groups_have_lag(filled, browser):
@@ -89,7 +92,7 @@ def test_records_are_browsed_and_tailed(filled, browser):
     Sedge(filled).run("produce", "t", stdin=b"250\n251\n")
     wait_until(lambda: values(browser) == counting_down(251, 230), "the live tail")
 
-    Select(browser.find("[name=from]")).select_by_visible_text("An offset")
+    browser.choose("[name=from]", "An offset")
     browser.find("[name=place]").send_keys("100", Keys.ENTER)
     wait_until(lambda: values(browser) == counting_down(199, 100), "a page from the offset")
     browser.wait_for("52 newer records remain")
@@ -239,10 +242,10 @@ def test_a_retained_message_is_set_shown_as_text_and_cleared(new_node, browser):
     browser.find("[name=set]").click()
     browser.fill("dialog [name=mqtt-topic]", "<b>/a b&c")
     browser.fill("dialog [name=value]", "<i>")
-    browser.find("dialog .primary").click()
+    browser.submit()
     wait_until(lambda: [row[:2] for row in browser.rows("Retained messages")] == [["<b>/a b&c", "<i>"]], "the message")
     browser.find("[data-action=clear]").click()
-    browser.find("dialog .primary").click()
+    browser.submit()
     browser.wait_for("No retained message matches")
     assert device.payloads(2) == [b"<i>", b""]
 

@@ -1,5 +1,7 @@
 """The console's pages of devices and of sites."""
 
+import re
+
 from selenium.webdriver.common.keys import Keys
 
 from harness import Node, Sedge, wait_until
@@ -7,7 +9,8 @@ from harness.browser import MARKUP, Browser, browser_fixture, chromium_fixture  
 from harness.plain import add_entry
 from http_client import Api
 from link_support import create_link
-from mqtt_support import Device, with_mqtt
+from mqtt_support import Device, mosquitto, with_mqtt
+from mqtt_wire import Wire, connect
 from open_transaction import open_transaction
 
 PHONE_PX = 360
@@ -25,7 +28,7 @@ def facts(browser: Browser) -> dict[str, str]:
 
 def confirm(browser: Browser, action: str) -> None:
     browser.find(f"[data-action={action}]").click()
-    browser.find("dialog .primary").click()
+    browser.submit()
 
 
 def respond_with(browser: Browser, body: object) -> None:
@@ -36,7 +39,8 @@ def respond_with(browser: Browser, body: object) -> None:
 
 def assert_fits_a_phone(browser: Browser, page: str) -> None:
     assert browser.script("return document.documentElement.scrollWidth") <= PHONE_PX, page
-    ends = browser.script("return [...document.querySelectorAll('nav a')].map(e => e.getBoundingClientRect().right)")
+    tabs = "[...document.querySelectorAll('header nav a')]"
+    ends = browser.script(f"return {tabs}.map(e => e.getBoundingClientRect().right)")
     assert all(0 < end <= PHONE_PX for end in ends), page
 
 
@@ -67,6 +71,47 @@ def test_devices_show_when_and_why_they_left(new_node, browser: Browser) -> None
     assert facts(browser)["Backlog"] == "1+"
 
 
+def test_the_filter_finds_a_device_beyond_the_first_thousand(new_node, browser: Browser) -> None:
+    node = with_mqtt(new_node()).start()
+    for first in range(0, 1010, 101):
+        for client in [Wire(node).send(connect(f"Meter{n:04}")) for n in range(first, first + 101)]:
+            assert client.connack() == 0
+            client.close()
+    browser.open(node, "devices")
+    browser.wait_for("Only the first 1,000 devices")
+    browser.fill("input[type=search]", "meter1009")
+    wait_for_rows(browser, "Devices", ["Meter1009", "departed"])
+    assert "Only the first" not in browser.visible_text()
+
+
+def test_a_key_leads_to_the_devices_that_it_names(new_node, browser: Browser) -> None:
+    node = with_mqtt(new_node()).start()
+    devices = [Device(name).connect(node) for name in ("<b>", "<b>2")]
+    devices[0].publish("plant/<b>/temp", "1", UserProperty=("sedge.writer", "forged"))
+    browser.open(node, "topics/mqtt/keys?selected=plant/<b>/temp")
+    browser.find('.key-panel a[href^="#/devices"]').click()
+    wait_for_rows(browser, "Devices", ["<b>", "connected"])
+    browser.wait_for("that plant/<b>/temp names", ".of-key")
+
+
+def test_a_stamped_key_leads_to_its_writers_devices(new_node, keys, browser: Browser) -> None:
+    node = with_mqtt(new_node(keys=keys)).start()
+    sedge = Sedge(node)
+    sedge.run("topic", "create", "mqtt", "--config", "stamp_writer=true")
+    for user in ("ann", "bob"):
+        sedge.run("user", "add", user, "--password-stdin", stdin=b"password 1")
+    sedge.run("acl", "allow", "*", "write", "--topic", "mqtt")
+    for topic in ("mqtt", "__mqtt_sessions"):
+        sedge.run("acl", "allow", "bob", "read", "--topic", topic)
+    for client, user, key in (("press", "ann", "hall/gate"), ("gate", "bob", "other")):
+        mosquitto("pub", node, "-i", client, "-u", user, "-P", "password 1", "-q", "1", "-t", key, "-m", "1")
+    browser.open(node, "topics/mqtt/keys?selected=hall/gate")
+    browser.sign_in("bob", "password 1")
+    browser.find('.key-panel a[href^="#/devices"]').click()
+    wait_for_rows(browser, "Devices", ["press", "departed"])
+    browser.wait_for("The user ann wrote hall/gate", ".of-key")
+
+
 def test_a_user_is_told_which_permission_shows_the_devices(new_node, keys, browser: Browser) -> None:
     node = with_mqtt(new_node(keys=keys)).start()
     sedge = Sedge(node)
@@ -91,8 +136,9 @@ def test_a_site_is_shown_expected_and_forgotten(new_node, browser: Browser) -> N
     create_link(site, "hub", hub, "--push", "t", "--keep-alive", "5s")
     name = wait_until(lambda: Api(hub).get("/sites")["sites"], "the site")[0]["name"]
     browser.open(hub, "sites")
-    wait_for_rows(browser, "Sites", [name, "caught up"])
-    wait_until(lambda: "1 of 1" in browser.rows("Sites")[0], "the site's boxes")
+    wait_until(lambda: any({name, "caught up", "1 of 1"} <= set(row) for row in browser.rows("Sites")), "the site")
+    assert browser.texts("[aria-label=Sites] th")[:4] == ["Site", "Last heard", "State", "Complete until"]
+    assert re.search(r"\d\d:\d\d:\d\d$", browser.rows("Sites")[0][3]), "a time, which does not age between two reports"
     site.kill()
     browser.find("[data-action=expect]").click()
     browser.press("oslo*", Keys.TAB, "soon", Keys.ENTER)
@@ -102,7 +148,9 @@ def test_a_site_is_shown_expected_and_forgotten(new_node, browser: Browser) -> N
     confirm(browser, "forget")
     wait_until(lambda: not browser.texts("dialog"), "the change")
 
+    browser.wait_for("overdue", "td .badge.warn")
     browser.find("td a").click()
+    browser.wait_for("The figures below are from its last report")
     shown = facts(browser)
     assert (shown["Keep-alive or round"], shown["Devices"]) == ("5 s", "0 connected, 0 absent")
     assert shown["Disk free"].endswith("B") and shown["On the line this month"].endswith("B")
@@ -129,13 +177,13 @@ def test_among_4000_sites_the_silent_come_first(node: Node, browser: Browser) ->
     browser.open(node, "sites")
     browser.wait_for("the first 200 of 4,000 sites")
     assert [row[:3] for row in browser.rows("Sites")[:2]] == [
-        ["shop3000", "silent", "10 min ago"],
-        [MARKUP, "caught up", "0 s ago"],
+        ["shop3000", "10 min ago", "silent"],
+        [MARKUP, "0 s ago", "caught up"],
     ]
     assert browser.texts(".tally .badge") == ["1 silent", "3,999 caught up"]
     assert_fits_a_phone(browser, "sites")
     browser.fill("input[type=search]", "3999")
-    wait_for_rows(browser, "Sites", ["shop3999", "caught up"])
+    wait_for_rows(browser, "Sites", ["shop3999", "0 s ago"])
 
     respond_with(browser, sites[2000] | {"state": "silent", "silent_ms": 600_000})
     browser.find("td a").click()

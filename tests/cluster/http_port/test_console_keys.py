@@ -28,10 +28,6 @@ def tree(browser: Browser) -> list[tuple[str, str]]:
     return list(zip(texts[::2], texts[1::2], strict=True))
 
 
-def submit(browser: Browser) -> None:
-    browser.find("dialog .primary").click()
-
-
 def test_the_tree_follows_changes_and_the_keyboard(node: Node, browser: Browser) -> None:
     api = topic_with(node, {"dev/10": "ten", "dev/9": "nine", "dev": "all", "<b>": MARKUP})
     api.ok("POST", "/topics/t/records?input=json", {"key_base64": "/w==", "value": "bytes"})
@@ -104,18 +100,18 @@ def test_an_edit_does_not_overwrite_a_change_unseen(node: Node, browser: Browser
     browser.open(node, "topics/t/keys?selected=a/../b%3Fc%23")
     browser.find("[data-action=edit]").click()
     browser.fill("dialog [name=value]", "{mine")
-    submit(browser)
+    browser.submit()
     browser.wait_for("looks like JSON, but is not valid", ".refusal")
     browser.fill("dialog [name=value]", "mine")
     write(api, {key: "theirs"})
-    submit(browser)
+    browser.submit()
     browser.wait_for("Someone else has changed this key", ".refusal")
     assert browser.texts("dialog .value") == [stored()[key]] == ["theirs"]
-    submit(browser)
+    browser.submit()
     browser.wait_for("mine", ".key-panel .value")
 
     browser.find("[data-action=delete]").click()
-    submit(browser)
+    browser.submit()
     browser.wait_for("has no value", ".key-panel")
     assert stored() == {"..": "dots"}
     browser.open(node, "topics/t/keys?selected=..")
@@ -129,7 +125,7 @@ def test_an_edit_that_the_node_cannot_check_is_refused(node: Node, browser: Brow
     browser.find("[data-action=edit]").click()
     browser.fill("dialog [name=value]", "mine")
     write(api, {"k": "theirs"})
-    submit(browser)
+    browser.submit()
     browser.wait_for("partitions_fixed=true", ".refusal")
     assert api.get("/topics/t/keys/k?format=json")["value"] == "theirs"
 
@@ -168,7 +164,7 @@ def test_only_a_permission_brings_controls_that_write(new_node, keys, browser: B
     browser.open(node, "topics/t/keys?selected=dev/ann/limit")
     browser.find("[data-action=edit]").click()
     browser.fill("dialog [name=value]", "7")
-    submit(browser)
+    browser.submit()
     browser.wait_for("7", ".key-panel .value")
     browser.find(".tree").send_keys(Keys.END)
     browser.wait_for("dev/bob/limit", ".key-panel h2")

@@ -22,10 +22,13 @@ export const currentQuery = () => new URLSearchParams(location.hash.replace(/^[^
 /**
  * Changes some parameters without showing the page anew.
  * @param {import("./api.js").Query} changes @param {{isStep?: boolean}} options `isStep`: the Back button undoes it
+ * @returns {boolean} whether the address has changed
  */
 export function setQuery(changes, { isStep = false } = {}) {
   const query = currentQuery();
   const kept = Object.fromEntries([...query.keys()].map((name) => [name, query.getAll(name)]));
   const wanted = address(currentPath(), { ...kept, ...changes });
-  if (wanted !== location.hash) history[isStep ? "pushState" : "replaceState"](null, "", wanted);
+  if (wanted === location.hash) return false;
+  history[isStep ? "pushState" : "replaceState"](null, "", wanted);
+  return true;
 }

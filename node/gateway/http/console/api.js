@@ -1,7 +1,11 @@
 // Calls the node's JSON API. The password stays in this module's memory: there is no cookie and nothing is stored.
 
+import { refreshNow } from "./pacing.js";
+
 const TIMEOUT_MS = 15_000;
+const UNAUTHORIZED = 401;
 let authorization = "";
+let onRefused = () => {};
 
 export class ApiError extends Error {
   /** @param {number} status 0 if the node did not respond @param {string} message */
@@ -19,6 +23,11 @@ export function setCredentials(user, password) {
 
 export function forgetCredentials() {
   authorization = "";
+}
+
+/** @param {() => void} listener runs when the node refuses the present credentials, in response to any request */
+export function whenRefused(listener) {
+  onRefused = listener;
 }
 
 /** @typedef {Record<string, string | number | string[] | null>} Query an empty value is left out */
@@ -46,6 +55,7 @@ async function exchange(url, { headers, ...options }) {
   const isJson = response.headers.get("Content-Type")?.startsWith("application/json");
   const body = await (isJson ? response.json() : response.text());
   if (response.ok) return body;
+  if (response.status === UNAUTHORIZED && (fields.Authorization ?? "") === authorization) onRefused();
   throw new ApiError(response.status, body.message ?? `The node responded with status ${response.status}.`);
 }
 
@@ -74,7 +84,7 @@ export async function get(path, query = {}, options = {}) {
 
 /** @param {string} method @param {string[]} path @param {Options & {query?: Query}} options */
 export async function change(method, path, { query = {}, ...options }) {
-  return request(urlOf(path, queryText(query)), { ...options, method });
+  return request(urlOf(path, queryText(query)), { ...options, method }).finally(refreshNow);
 }
 
 /** @returns {Promise<Map<string, number>>} this node's metrics that have no labels */
@@ -97,4 +107,19 @@ export async function getList(list, nameField) {
     items.push(...page[list]);
     if (!page.more || page[list].length === 0 || items.length >= MAX_LISTED) return { items, more: page.more };
   }
+}
+
+/** The node sends zeros for a partition that it could not describe. They become null. @param {object} topic */
+function withUnknowns(topic) {
+  const isDescribed = Object.keys(topic.config).length > 0;
+  const unknown = { start: null, end: null, high_watermark: null, bytes: null };
+  return { ...topic, partitions: topic.partitions.map((each) => (isDescribed && each.leader ? each : { ...each, ...unknown })) };
+}
+
+/** @param {string} name */
+export const getTopic = async (name) => withUnknowns(await get(["topics", name]));
+
+export async function getTopics() {
+  const { items, more } = await getList("topics", "topic");
+  return { items: items.map(withUnknowns), more };
 }

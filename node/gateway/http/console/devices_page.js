@@ -1,16 +1,19 @@
 // The list of MQTT clients, and the page of one client.
 
-import { address } from "./address.js";
+import { address, currentQuery } from "./address.js";
 import { change, get, MAX_LISTED } from "./api.js";
 import { html, update } from "./dom.js";
 import * as format from "./format.js";
+import { refreshNow } from "./pacing.js";
 import { isAdmin } from "./permissions.js";
 import {
-  actionButton, badge, confirmDialog, factList, filteredList, link, listLimit, onActions, showRejection, table, tally,
+  actionButton, badge, confirmDialog, factList, link, listLimit, onActions, searchBox, searchedText, table, tally,
 } from "./widgets.js";
 
 const TONES = { connected: "good", absent: "warn", departed: "plain" };
 const MAX_NAMED_FILTERS = 4;
+/** Of a key, so many levels are taken for names. */
+const MAX_LEVELS = 16;
 
 /** @param {object} client */
 function filters({ subscriptions }) {
@@ -32,9 +35,6 @@ const isStored = ({ state, expiry_s }) => state !== "departed" && expiry_s > 0;
 const backlog = (client) => (isStored(client) ? `${format.count(client.backlog)}${client.backlog_is_exact ? "" : "+"}` : "–");
 
 /** @param {object} client */
-const searchText = (client) => [client.id, client.state, client.user, client.address].join("\n");
-
-/** @param {object} client */
 function lastChange(client) {
   if (isConnected(client)) return format.ago(client.connected_ms);
   return [format.ago(client.disconnected_ms), " ", html("div", { class: "hint" }, format.visible(client.disconnect_reason))];
@@ -51,22 +51,35 @@ const COLUMNS = [
   { title: "Backlog", numeric: true, optional: true, cell: backlog },
 ];
 
+/** How the devices of the URL's `key` are found. A record never has its client's id, and only a stamp names its user. */
+function keySearch() {
+  const [key, writer] = ["key", "writer"].map((name) => currentQuery().get(name));
+  if (key == null) return null;
+  const [shownKey, all] = [html("strong", {}, format.visible(key)), html("a", { href: address(["devices"]) }, "Show all devices")];
+  if (writer) return { query: { user: writer }, text: ["The user ", html("strong", {}, format.visible(writer)), " wrote ", shownKey, ". These are its devices. ", all] };
+  const names = [key, ...key.split("/").slice(0, MAX_LEVELS)];
+  return {
+    query: { id: names, user: names },
+    text: ["These devices have a client id or a user that ", shownKey, " names. A topic with ", html("code", {}, "stamp_writer=true"),
+      " tells for certain which user wrote a record. ", all],
+  };
+}
+
 /** @returns {import("./main.js").Page} */
 export function devicesPage() {
-  const list = filteredList("Filter by client, state, user or address", searchText, (rows, isFiltered) =>
-    table("Devices", COLUMNS, rows, isFiltered ? "No client matches." : "The mesh knows no MQTT client."));
-  const [head, foot] = [html("div"), html("div")];
+  const [head, list, ofKey] = [html("div"), html("div"), keySearch()];
   async function refresh() {
-    const listed = await get(["mqtt", "clients"], { limit: MAX_LISTED }).catch((error) => showRejection(head, error));
-    list.element.hidden = foot.hidden = !listed;
-    if (!listed) return;
-    update(head, tally(TONES, listed.clients));
-    list.show(listed.clients);
-    update(foot,
-      listed.clients.length > 0 && html("p", { class: "hint" }, "An absent device has a stored session, and a departed one has none."),
-      listLimit("devices", listed.more));
+    const find = searchedText();
+    const { clients, more } = await get(["mqtt", "clients"], { limit: MAX_LISTED, find, ...ofKey?.query });
+    update(head, tally(TONES, clients));
+    update(list,
+      table("Devices", COLUMNS, clients, find || ofKey ? "No client matches." : "The mesh knows no MQTT client."),
+      clients.length > 0 && html("p", { class: "hint" }, "An absent device has a stored session, and a departed one has none."),
+      listLimit("devices", more));
   }
-  return { title: "Devices", element: html("div", {}, head, list.element, foot), refresh };
+  const element = html("div", {}, ofKey && html("p", { class: "of-key" }, ofKey.text), head,
+    searchBox("Filter by client, state, user or address", refreshNow), list);
+  return { title: "Devices", element, refresh };
 }
 
 const NEVER_EXPIRES_S = 0xffff_ffff;
@@ -101,8 +114,7 @@ const SUBSCRIPTION_COLUMNS = [
 export function devicePage(session, id) {
   const [element, path, name] = [html("div"), ["mqtt", "clients", id], format.visible(id)];
   async function refresh() {
-    const client = await get(path).catch((error) => showRejection(element, error));
-    if (!client) return;
+    const client = await get(path);
     update(element,
       factList(facts(client)),
       isAdmin(session) && html("div", { class: "controls" }, actionButton("disconnect", "Disconnect", { hidden: !isConnected(client) }),

@@ -19,6 +19,9 @@ export function bytes(value) {
   return `${rounded.format(value / 1024 ** power)} ${units[power]}`;
 }
 
+/** @param {{value: ?number, isPartial?: boolean} | undefined} total @param {(value: ?number) => string} format */
+export const atLeast = (total, format) => `${total?.isPartial ? "≥\u00a0" : ""}${format(total?.value)}`;
+
 /** In its largest unit. @param {?number} ms */
 export function duration(ms) {
   if (ms == null) return UNKNOWN;
@@ -63,6 +66,9 @@ export const zonedTime = (unixMs) => `${time(unixMs)} ${zone(unixMs)}`;
 
 /** To the second. @param {?number} unixMs */
 export const moment = (unixMs) => (unixMs == null ? UNKNOWN : zonedTime(unixMs).replace(/\.\d{3} /, " "));
+
+/** To the second, and without today's date. @param {?number} unixMs */
+export const clock = (unixMs) => (unixMs == null ? UNKNOWN : time(unixMs).slice(0, 19).replace(time(Date.now()).slice(0, 11), ""));
 
 /** @param {?string} value empty if unknown */
 export const text = (value) => (value ? visible(value) : UNKNOWN);

@@ -3,9 +3,9 @@
 import { get, getList } from "./api.js";
 import { html, update } from "./dom.js";
 import * as format from "./format.js";
-import { sum } from "./history.js";
+import { moveGroup } from "./move_group.js";
 import { plot, sparkline } from "./plot.js";
-import { bar, filteredList, internalLast, link, listLimit, table } from "./widgets.js";
+import { actionButton, bar, filteredList, internalLast, link, listLimit, onActions, table } from "./widgets.js";
 
 /** @typedef {import("./history.js").History} History */
 
@@ -33,11 +33,13 @@ export function groupsPage(history) {
 /** @param {History} history @param {string} name @returns {import("./main.js").Page} */
 export function groupPage(history, name) {
   const element = html("div");
+  let group = null;
   async function refresh() {
-    const { members, partitions, classic } = await get(["groups", name]);
-    const lags = partitions.map((each) => each.lag);
+    group = await get(["groups", name]);
+    const { members, partitions, classic } = group;
+    const lags = partitions.filter((each) => each.committed != null).map((each) => each.lag);
     const largest = lags.reduce((most, lag) => Math.max(most, lag ?? 0), 0);
-    history.add(`lag:${name}`, sum(lags));
+    history.addTotal(`lag:${name}`, lags);
     update(element,
       classic && html("p", { class: "hint" }, `A Kafka group (${classic.protocol_type}): ${classic.state}, generation ${classic.generation}.`),
       plot("Lag in records", history.series(`lag:${name}`), format.count),
@@ -49,6 +51,8 @@ export function groupPage(history, name) {
         { title: "End", numeric: true, optional: true, cell: (each) => format.count(each.end) },
         { title: "Lag", numeric: true, cell: (each) => [bar("Lag", each.lag, largest), format.count(each.lag)] },
       ], internalLast(partitions), "The group has committed no offsets."),
+      partitions.length > 0 && html("p", { class: "controls" }, actionButton("move", "Move the group", { disabled: members.length > 0 }),
+        members.length > 0 && html("span", { class: "hint" }, "Stop its members first.")),
       html("h2", {}, "Members"),
       table("Members", [
         { title: "Member", cell: (each) => [each.member, each.instance && ` (static: ${each.instance})`] },
@@ -56,5 +60,6 @@ export function groupPage(history, name) {
         { title: "Partitions", numeric: true, cell: (each) => format.count(each.partitions.length) },
       ], members, "No member is reading."));
   }
+  onActions(element, { move: () => moveGroup(name, () => internalLast(group.partitions)) });
   return { title: `Group ${name}`, element, refresh };
 }

@@ -1,6 +1,6 @@
 // The recent values behind the plots. The browser samples them while the console is open; the node stores none.
 
-/** @typedef {{ms: number, value: ?number}} Sample */
+/** @typedef {{ms: number, value: ?number, isPartial?: boolean}} Sample `isPartial`: some of the summands are unknown */
 
 export const HISTORY_MS = 5 * 60_000;
 
@@ -17,34 +17,41 @@ export class History {
 
   /** @param {string} name */
   latest(name) {
-    return this.series(name).at(-1)?.value ?? null;
+    return this.series(name).at(-1) ?? { value: null };
   }
 
-  /** @param {string} name @param {?number} value null leaves a gap in the plot */
-  add(name, value) {
+  /** @param {string} name @param {?number} value null leaves a gap in the plot @param {boolean} isPartial */
+  add(name, value, isPartial = false) {
     const ms = Date.now();
-    this.#series.set(name, [...this.series(name).filter((each) => each.ms > ms - HISTORY_MS), { ms, value }]);
+    this.#series.set(name, [...this.series(name).filter((each) => each.ms > ms - HISTORY_MS), { ms, value, isPartial }]);
   }
 
-  /** Adds to "rate:NAME" and "bytes:NAME". @param {object} topic @returns {?number} records per second */
+  /** @param {string} name @param {(?number)[]} summands null if unknown */
+  addTotal(name, summands) {
+    const { value, isPartial } = total(summands);
+    this.add(name, value, isPartial);
+  }
+
+  /** Adds to "rate:NAME" and "bytes:NAME". @param {object} topic @returns {?(?number)[]} records per second, by partition */
   addTopic(topic) {
     const now = { ms: Date.now(), ends: topic.partitions.map((each) => each.high_watermark) };
     const before = this.#ends.get(topic.id);
     this.#ends.set(topic.id, now);
-    this.add(`bytes:${topic.topic}`, topic.bytes);
+    this.addTotal(`bytes:${topic.topic}`, topic.partitions.map((each) => each.bytes));
     if (!before || now.ms <= before.ms) return null;
-    // A partition without a leader has no offsets.
-    const growth = (end, index) => Math.max(0, (end ?? 0) - (before.ends[index] ?? Infinity));
-    const rate = (sum(now.ends.map(growth)) * 1000) / (now.ms - before.ms);
-    this.add(`rate:${topic.topic}`, rate);
-    return rate;
+    const rates = now.ends.map((end, index) =>
+      (end == null || before.ends[index] == null ? null : (Math.max(0, end - before.ends[index]) * 1000) / (now.ms - before.ms)));
+    this.addTotal(`rate:${topic.topic}`, rates);
+    return rates;
   }
 
-  /** Adds each topic, and the totals to "rate" and "bytes". @param {object[]} topics */
+  /** Adds each topic, and the totals to "rate" and "bytes". @param {?{items: object[], more: boolean}} topics null if unknown */
   addTopics(topics) {
-    const rates = topics.map((topic) => this.addTopic(topic)).filter((rate) => rate != null);
-    if (rates.length > 0 || topics.length === 0) this.add("rate", sum(rates));
-    this.add("bytes", sum(topics.map((topic) => topic.bytes)));
+    const { items, more } = topics ?? { items: [], more: true };
+    const rates = items.map((topic) => this.addTopic(topic)).filter((each) => each != null);
+    const unlisted = more ? [null] : [];
+    if (rates.length > 0 || items.length === 0) this.addTotal("rate", [...rates.flat(), ...unlisted]);
+    this.addTotal("bytes", [...items.flatMap((topic) => topic.partitions).map((each) => each.bytes), ...unlisted]);
   }
 
   /** Drops the topics and groups that are no longer sampled. */
@@ -56,4 +63,10 @@ export class History {
 }
 
 /** @param {(?number)[]} values */
-export const sum = (values) => values.reduce((total, value) => total + (value ?? 0), 0);
+export const sum = (values) => values.reduce((result, value) => result + (value ?? 0), 0);
+
+/** @param {(?number)[]} summands null if unknown @returns {{value: ?number, isPartial: boolean}} */
+export function total(summands) {
+  const unknown = summands.filter((each) => each == null).length;
+  return unknown > 0 && unknown === summands.length ? { value: null, isPartial: false } : { value: sum(summands), isPartial: unknown > 0 };
+}

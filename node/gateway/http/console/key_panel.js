@@ -21,6 +21,12 @@ function rangeWith({ timestamp_ms }) {
   return [[0.5, "-1h"], [12, "-24h"], [84, "-7d"], [360, "-30d"]].find(([most]) => hours < most)?.[1];
 }
 
+/** For a record from MQTT. Without stamp_writer, any writer may have set the header. @param {object} topic @param {object} record */
+function deviceLink({ config }, { key, headers: { "mqtt.qos": qos, "sedge.writer": stamp } }) {
+  const writer = config.stamp_writer === "true" && stamp !== "anonymous" ? stamp : null;
+  return qos != null && html("a", { href: address(["devices"], { key, writer }) }, "Device");
+}
+
 export class KeyPanel {
   #head = html("div");
   #value = new ValueView({ isUnfolded: true });
@@ -71,7 +77,7 @@ export class KeyPanel {
     const to = (part, query, label) => html("a", { href: address(["topics", topic.topic, part], { key, ...query }) }, label);
     const model = record ?? branch?.records().next().value;
     const fields = model ? numericFields(model, MAX_PLOT_LINKS) : [];
-    return html("p", { class: "links" }, to("records", {}, "History"),
+    return html("p", { class: "links" }, to("records", {}, "History"), record && deviceLink(topic, record),
       fields.map((field) => to("plot", { field: field || ".", from: rangeWith(model) }, `Plot ${format.visible(field.slice(0, 60))}`.trim())));
   }
 

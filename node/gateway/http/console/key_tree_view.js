@@ -23,6 +23,8 @@ export class KeyTreeView {
   element = html("div", { class: "card tree", role: "tree", tabindex: 0, "aria-label": "Keys" }, this.#canvas);
   /** The path of the selected branch. @type {?string} */
   selected = null;
+  /** Up to this time the tree has every change. A key is silent by then, because a later value would be unknown. */
+  knownMs = 0;
   #tree = new KeyTree();
   #onSelect;
   /** What the user has folded or unfolded, by path. @type {Map<string, boolean>} */
@@ -34,7 +36,7 @@ export class KeyTreeView {
   /** @type {{branch: Branch, isOpen: boolean, position: number, siblings: number}[]} */
   #rows = [];
 
-  /** @param {() => void} onSelect */
+  /** @param {(isOpened: boolean) => void} onSelect `isOpened`: a key with a value was tapped or clicked */
   constructor(onSelect) {
     this.#onSelect = onSelect;
     this.element.addEventListener("scroll", () => this.draw());
@@ -72,7 +74,7 @@ export class KeyTreeView {
 
   /** @param {object} record */
   matches({ key, key_base64, timestamp_ms }) {
-    const isOldEnough = this.#silentMs == null || Date.now() - timestamp_ms > this.#silentMs;
+    const isOldEnough = this.#silentMs == null || this.knownMs - timestamp_ms > this.#silentMs;
     return isOldEnough && (key ?? key_base64).toLowerCase().includes(this.#wanted);
   }
 
@@ -143,12 +145,12 @@ export class KeyTreeView {
     this.draw();
   }
 
-  /** @param {number} wanted */
-  #select(wanted) {
+  /** @param {number} wanted @param {boolean} isOpened */
+  #select(wanted, isOpened = false) {
     const index = Math.max(0, Math.min(wanted, this.#rows.length - 1));
     this.selected = this.#rows[index].branch.path;
     this.#scrollTo(index);
-    this.#onSelect();
+    this.#onSelect(isOpened);
   }
 
   #toggle({ branch, isOpen }) {
@@ -163,7 +165,7 @@ export class KeyTreeView {
     const row = this.#rows[index];
     if (!row || button !== 0) return;
     const togglesIt = !row.branch.record || target.closest(".twist");
-    this.#select(index);
+    this.#select(index, !togglesIt);
     if (togglesIt) this.#toggle(row);
   }
 

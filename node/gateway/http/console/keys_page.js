@@ -9,15 +9,14 @@ import * as format from "./format.js";
 import { KeyPanel } from "./key_panel.js";
 import { BINARY, KeyTree, MAX_CHARACTERS, MAX_KEYS } from "./key_tree.js";
 import { KeyTreeView } from "./key_tree_view.js";
+import { pause, REST_FACTOR } from "./pacing.js";
 import { NO_RIGHTS, rightsOn } from "./permissions.js";
-import { gapIn, inTimeOrder, LARGEST_PAGE, pause, persist, Reading, RecordReader, SEARCH_MS } from "./record_reader.js";
+import { gapIn, inTimeOrder, LARGEST_PAGE, persist, Reading, RecordReader, SEARCH_MS } from "./record_reader.js";
 import { badge, button, controls, field, notice, textInput, topicTabs } from "./widgets.js";
 import { publishRecord } from "./write_dialogs.js";
 
 /** Further behind than this, a new listing is quicker than reading every change. */
 const MAX_LAG = 100_000;
-/** Before a new listing the page rests so many times as long as the last one took, which spares the node. */
-const REST_FACTOR = 3;
 /** The ages in the tree go on, and the marks of fresh values end. */
 const REDRAW_MS = 1000;
 /** Browsers limit how often the URL may change, and an arrow key repeats faster. */
@@ -28,7 +27,7 @@ class KeyBrowser {
   #topic = null;
   #rights = NO_RIGHTS;
   #tree = new KeyTree();
-  #view = new KeyTreeView(() => this.#onSelect());
+  #view = new KeyTreeView((isOpened) => this.#onSelect(isOpened));
   #panel = new KeyPanel();
   #keys = new KeyFields();
   #find = textInput({ name: "find", type: "search", value: currentQuery().get("find") });
@@ -42,7 +41,7 @@ class KeyBrowser {
   #tabs = html("div");
   #empty = html("p", { class: "card empty", hidden: true });
   #reading = new Reading();
-  #redrawing = setInterval(() => this.#onTick(), REDRAW_MS);
+  #redrawing = setInterval(() => this.#view.draw(), REDRAW_MS);
   #linking = 0;
   /** Where the changes go on; null until the keys are listed. */
   #cursor = null;
@@ -79,7 +78,8 @@ class KeyBrowser {
     });
   }
 
-  begin() {
+  /** @param {() => void} [onListed] */
+  begin(onListed) {
     update(this.#tabs, topicTabs(this.#name, "keys"));
     this.#tree = new KeyTree();
     this.#cursor = null;
@@ -87,7 +87,7 @@ class KeyBrowser {
     this.#gap = "";
     this.#view.show(this.#tree);
     this.#draw();
-    this.#read();
+    this.#read(onListed);
   }
 
   close() {
@@ -115,19 +115,16 @@ class KeyBrowser {
     this.#draw();
   }
 
-  /** A key becomes silent without any event. A paused page cannot know that it has. */
-  #onTick() {
-    if (this.#silentMs == null || !this.#live.checked) return this.#view.draw();
-    this.#view.show();
-    this.#draw();
-  }
-
-  #onSelect() {
+  /** @param {boolean} isOpened */
+  #onSelect(isOpened) {
     const path = this.#view.selected;
     const query = path.startsWith(BINARY) ? { selected: null, selected_base64: path.slice(1) } : { selected: path, selected_base64: null };
     clearTimeout(this.#linking);
     this.#linking = setTimeout(() => setQuery(query), LINK_DELAY_MS);
     this.#showSelected();
+    const isBelow = this.#panel.element.getBoundingClientRect().top >= this.#view.element.getBoundingClientRect().bottom;
+    // Not at once, or the end of the tap could land on one of the panel's buttons.
+    if (isOpened && isBelow) setTimeout(() => this.#panel.element.scrollIntoView({ block: "nearest" }), LINK_DELAY_MS);
   }
 
   #onPublish() {
@@ -135,6 +132,7 @@ class KeyBrowser {
   }
 
   #save() {
+    if (setQuery(this.#keys.query, { isStep: true })) return this.begin(() => this.#save());
     const records = this.#matchingRecords();
     const isWhole = this.#cursor != null && this.#lacks().length === 0;
     saveRecords(`${this.#name}-keys${isWhole ? "" : "-incomplete"}`, records);
@@ -143,16 +141,18 @@ class KeyBrowser {
 
   // --- Reading ---
 
-  #read() {
+  /** @param {() => void} [onListed] */
+  #read(onListed) {
     this.#reading.start(async (signal) => {
       if (this.#cursor == null) {
         update(this.#status, "Listing the keys…");
         this.#topic = await get(["topics", this.#name], {}, { signal });
         await this.#list(this.#tree, signal);
         this.#view.begin(this.#tree);
-        this.#draw();
+        onListed?.();
       }
-      this.#report(this.#live.checked ? "live" : "paused");
+      this.#draw();
+      this.#report(this.#live.checked ? "catching up…" : `paused at ${format.clock(this.#view.knownMs)}`);
       for (let restMs = 0; this.#live.checked;) {
         await this.#follow(signal);
         this.#report("too far behind to read each change, so they are listed again");
@@ -160,7 +160,6 @@ class KeyBrowser {
         const began = performance.now();
         await this.#list(new KeyTree(), signal);
         restMs = REST_FACTOR * (performance.now() - began);
-        this.#report("live");
       }
     }, (message) => update(this.#status, message));
   }
@@ -170,6 +169,8 @@ class KeyBrowser {
     const query = queryText({ key: currentQuery().getAll("key"), limit: LARGEST_PAGE });
     // The first page's cursor is the oldest, so no change of any page is missed.
     let cursor = null;
+    const beganMs = Date.now();
+    if (tree === this.#tree) this.#view.knownMs = beganMs;
     for (let after = ""; after != null && !tree.isCut;) {
       const page = await persist(() => get(["topics", this.#name, "keys"], query + after, { signal, waitMs: SEARCH_MS }),
         signal, (error) => update(this.#status, `Still listing the keys: ${error.message}`));
@@ -186,6 +187,7 @@ class KeyBrowser {
     }
     this.#cursor = cursor;
     this.#tree = tree;
+    this.#view.knownMs = beganMs;
     this.#view.show(tree);
     this.#draw();
   }
@@ -201,6 +203,7 @@ class KeyBrowser {
       const left = reader.remaining(page);
       if (left > MAX_LAG || page.skipped) return;
       this.#gap = gapIn(page);
+      if (left <= LARGEST_PAGE && !this.#gap) this.#view.knownMs = Date.now();
       this.#view.show();
       this.#draw();
       this.#report(left > LARGEST_PAGE ? `${format.plural(left, "record")} behind` : "live");

@@ -1,25 +1,27 @@
 // What each node does, derived from the descriptions of the topics.
 
+import { total } from "./history.js";
+
 /**
  * @typedef {object} NodeRole
  * @property {object} node as the API describes it
- * @property {number} leads partitions
- * @property {number} replicas
- * @property {number} bytes
+ * @property {?number} leads partitions
+ * @property {?number} replicas
+ * @property {?{value: ?number, isPartial: boolean}} bytes
  * @property {boolean} hasProblem
  */
 /** @typedef {{ends: string[], partitions: number, isBehind: boolean}} Link */
 
-/** @param {object[]} nodes @param {object[]} topics @param {object[]} problems @returns {NodeRole[]} */
+/** @param {object[]} nodes @param {?object[]} topics null if unknown @param {object[]} problems @returns {NodeRole[]} */
 export function nodeRoles(nodes, topics, problems) {
-  const partitions = topics.flatMap((topic) => topic.partitions);
+  const partitions = topics?.flatMap((topic) => topic.partitions);
   return nodes.map((node) => {
-    const kept = partitions.filter((each) => each.replicas.includes(node.node));
+    const kept = partitions?.filter((each) => each.replicas.includes(node.node));
     return {
       node,
-      leads: node.state === "alive" ? kept.filter((each) => each.leader === node.node).length : 0,
-      replicas: kept.length,
-      bytes: kept.reduce((total, each) => total + (each.bytes ?? 0), 0),
+      leads: node.state === "alive" ? kept?.filter((each) => each.leader === node.node).length : 0,
+      replicas: kept?.length,
+      bytes: kept && total(kept.map((each) => each.bytes)),
       hasProblem: problems.some((each) => each.subject === node.node || each.message.startsWith(`on node ${node.node}:`)),
     };
   });

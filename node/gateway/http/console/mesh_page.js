@@ -1,14 +1,16 @@
 // The front page: health, free disk, lagging groups, the nodes, and the moves under way.
 
 import { address } from "./address.js";
-import { change, get, getList, getMetrics } from "./api.js";
+import { change, get, getList, getMetrics, getTopics } from "./api.js";
 import { html, update } from "./dom.js";
 import * as format from "./format.js";
 import { condition, nodeRoles, replicationLinks } from "./mesh_model.js";
 import { meshPicture } from "./mesh_picture.js";
 import { isAdmin } from "./permissions.js";
 import { plot, sparkline } from "./plot.js";
-import { actionButton, advice, badge, bar, confirmDialog, internalLast, link, listLimit, onActions, table } from "./widgets.js";
+import {
+  actionButton, advice, badge, bar, confirmDialog, internalLast, link, listLimit, onActions, table, unknownPartitions,
+} from "./widgets.js";
 
 const MAX_SUBJECTS = 6;
 const MAX_LAGGING_GROUPS = 5;
@@ -63,7 +65,7 @@ const NODE_COLUMNS = [
   { title: "State", cell: (role) => badge(condition(role).tone, condition(role).text) },
   { title: "Leads", numeric: true, cell: (role) => format.count(role.leads) },
   { title: "Replicas", numeric: true, cell: (role) => format.count(role.replicas) },
-  { title: "Size", numeric: true, optional: true, cell: (role) => format.bytes(role.bytes) },
+  { title: "Size", numeric: true, optional: true, cell: (role) => format.atLeast(role.bytes, format.bytes) },
   { title: "Voter", optional: true, cell: (role) => (role.node.voter ? "yes" : "no") },
   { title: "Address", optional: true, cell: (role) => role.node.address },
   { title: "Version", optional: true, cell: (role) => role.node.version },
@@ -121,18 +123,19 @@ export function meshPage(session, history) {
     const [cluster, health, topics, moves, groups, metrics] = await Promise.all([
       get(["cluster"]),
       get(["health"]),
-      getList("topics", "topic").catch(() => null),
+      getTopics().catch(() => null),
       get(["moves"]).catch(() => ({ count: 0 })),
       getList("groups", "group").catch(() => null),
       diskMetrics(),
     ]);
     const listed = health.healthy ? null : await get(["losses"]).catch(() => null);
-    if (topics) history.addTopics(topics.items);
+    history.addTopics(topics);
     for (const group of groups?.items ?? []) history.add(`lag:${group.group}`, group.lag);
-    const roles = nodeRoles(cluster.nodes, topics?.items ?? [], health.problems);
+    const roles = nodeRoles(cluster.nodes, topics?.items, health.problems);
     update(element,
       healthCard(health),
       listed?.losses.length > 0 && [html("h2", {}, "Losses"), lossTable(listed.losses, isAdmin(session))],
+      unknownPartitions(topics?.items ?? []),
       html("div", { class: "overview" },
         html("figure", { class: "card picture" }, meshPicture(roles, replicationLinks(topics?.items ?? [])),
           html("figcaption", { class: "hint" }, topics

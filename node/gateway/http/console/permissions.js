@@ -38,14 +38,21 @@ export const isAdmin = ({ needs_user, user }) => !needs_user || user === "admin"
 
 export const NO_RIGHTS = rightsOf([]);
 
-/** @param {object} session @param {string} topic @returns {Promise<Rights>} */
-export async function rightsOn({ needs_user, user }, topic) {
-  if (topic.startsWith("__")) return NO_RIGHTS; // the mesh's own topics
-  if (isAdmin({ needs_user, user })) return rightsOf([{ operation: "manage" }]);
+/** The permissions on topics that the user has, also as one of all users. @param {object} session */
+async function topicPermissions(session) {
+  if (isAdmin(session)) return [{ operation: "manage", pattern: "*" }];
   // The user "*" exists only once it has a permission.
-  const holders = await Promise.all([user, "*"].map((name) => get(["users", name]).catch(() => ({ permissions: [] }))));
-  const names = (pattern) => (pattern.endsWith("*") ? topic.startsWith(pattern.slice(0, -1)) : topic === pattern);
-  return rightsOf(holders.flatMap((holder) => holder.permissions)
-    .filter((each) => each.resource === "topic" && names(each.pattern))
-    .map((each) => ({ ...each, key: each.key?.split("{user}").join(user) })));
+  const holders = await Promise.all([session.user, "*"].map((name) => get(["users", name]).catch(() => ({ permissions: [] }))));
+  return holders.flatMap((holder) => holder.permissions).filter((each) => each.resource === "topic")
+    .map((each) => ({ ...each, key: each.key?.split("{user}").join(session.user) }));
+}
+
+/** Under some name. @param {object} session */
+export const mayCreateTopics = async (session) => rightsOf(await topicPermissions(session)).mayManage;
+
+/** @param {object} session @param {string} topic @returns {Promise<Rights>} */
+export async function rightsOn(session, topic) {
+  if (topic.startsWith("__")) return NO_RIGHTS; // the mesh's own topics
+  const names = ({ pattern }) => (pattern.endsWith("*") ? topic.startsWith(pattern.slice(0, -1)) : topic === pattern);
+  return rightsOf((await topicPermissions(session)).filter(names));
 }

@@ -1,7 +1,7 @@
 // Line plots of samples over time.
 
 import { html, svg } from "./dom.js";
-import { number, time, zone, zonedTime } from "./format.js";
+import { atLeast, number, time, zone, zonedTime } from "./format.js";
 import { HISTORY_MS } from "./history.js";
 
 /** @typedef {import("./history.js").Sample} Sample */
@@ -42,9 +42,10 @@ const line = (points) => `M${points[0]}L${points.join(" ")}`;
 /** @param {string[]} point */
 const dot = (point) => line([point]);
 
-/** @param {Sample[]} samples @param {Frame} frame */
+/** Beside whole totals, a partial one is a gap: it would look like a fall. @param {Sample[]} samples @param {Frame} frame */
 function filledCurve(samples, frame) {
-  const parts = stretches(samples, frame);
+  const hasWhole = samples.some((each) => each.value != null && !each.isPartial);
+  const parts = stretches(samples.map((each) => (hasWhole && each.isPartial ? {} : each)), frame);
   const area = (points) => `${line(points)}V${SIZE}H${points[0][0]}Z`;
   return [
     svg("path", { class: "area", d: parts.map(area).join("") }),
@@ -78,7 +79,7 @@ export function plot(title, samples, format) {
   const frame = recentFrame(samples);
   const seconds = Math.round((frame.toMs - frame.fromMs) / 1000);
   const span = seconds < 120 ? `${seconds} s` : `${Math.round(seconds / 60)} min`;
-  const caption = [title, html("strong", {}, format(samples.at(-1)?.value))];
+  const caption = [title, html("strong", {}, atLeast(samples.at(-1), format))];
   return figure({ caption, yLabels: [frame.high > 0 && format(frame.high), "0"], xLabels: [`${span} ago`, "now"], rules: 3 },
     { "aria-label": `${title} over the last ${span}; at most ${format(frame.high)}` }, filledCurve(samples, frame));
 }

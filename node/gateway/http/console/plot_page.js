@@ -113,7 +113,10 @@ class PlotBrowser {
   /** @param {string} topic */
   constructor(topic) {
     this.#topic = topic;
-    this.#csv = new CsvDownload(topic, () => ({ query: currentFilter(), field: this.#readings.field ?? "" }));
+    this.#csv = new CsvDownload(topic, () => {
+      if (this.#applyForm()) this.begin();
+      return { query: currentFilter(), field: this.#readings.field ?? "" };
+    });
     const form = controls(() => this.#submit(), this.#keys.element, field("Number", this.#field), this.#range.element,
       html("button", { class: "primary" }, "Show"));
     const actions = html("span", { class: "actions" }, button("Zoom out", () => this.#view.zoomOut(), { name: "zoom-out" }), this.#csv.button);
@@ -144,8 +147,13 @@ class PlotBrowser {
     clearInterval(this.#redrawing);
   }
 
+  /** Puts the form into the URL. False if it was there already. */
+  #applyForm() {
+    return setQuery({ ...this.#keys.query, ...this.#range.query, field: this.#field.value }, { isStep: true });
+  }
+
   #submit() {
-    setQuery({ ...this.#keys.query, ...this.#range.query, field: this.#field.value }, { isStep: true });
+    this.#applyForm();
     this.begin();
   }
 

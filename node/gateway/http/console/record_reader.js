@@ -2,6 +2,7 @@
 
 import { get } from "./api.js";
 import * as format from "./format.js";
+import { pause, whenVisible } from "./pacing.js";
 
 /** The most records that the node puts into a page. */
 export const LARGEST_PAGE = 10_000;
@@ -11,9 +12,6 @@ export const SEARCH_MS = 20_000;
 const WAIT_MS = 5000;
 const TAIL_PAUSE_MS = 250;
 const RETRY_MS = 2000;
-
-/** @param {number} ms */
-export const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
 /** @param {Error & {status?: number}} error */
 const mayPass = ({ status }) => status === 0 || status === 429 || status >= 500;
@@ -92,10 +90,10 @@ export class RecordReader {
 
   /** Yields new records as they come, and rests while the page is hidden. @param {number} limit @param {(error: Error) => void} onRetry */
   async* tail(limit, onRetry) {
-    for (;;) {
-      if (document.hidden) await new Promise((resolve) => document.addEventListener("visibilitychange", resolve, { once: true }));
-      // A repeated request does not wait, so that the view learns at once that the node is back.
-      yield await persist((isRepeated) => this.#page(limit, isRepeated ? 0 : WAIT_MS), this.#signal, onRetry);
+    for (let waitMs = 0; ; waitMs = WAIT_MS) {
+      await whenVisible();
+      // Neither the first request nor a repeated one waits, so that the view learns at once that it is live.
+      yield await persist((isRepeated) => this.#page(limit, isRepeated ? 0 : waitMs), this.#signal, onRetry);
       await pause(TAIL_PAUSE_MS);
     }
   }

@@ -8,7 +8,7 @@ import * as format from "./format.js";
 import { rightsOn } from "./permissions.js";
 import { CUT, MAX_RECORDS, RecordList } from "./record_list.js";
 import { inTimeOrder, Reading, RecordReader } from "./record_reader.js";
-import { button, controls, field, notice, textInput, topicTabs } from "./widgets.js";
+import { button, controls, field, notice, select, textInput, topicTabs } from "./widgets.js";
 import { publishRecord } from "./write_dialogs.js";
 
 const PAGE_RECORDS = 100;
@@ -21,11 +21,6 @@ const UNFILTERED = { offsets: [RECENT, 200, 2000], enough: 1, maxLag: 2000 };
 const FILTERED = { offsets: [100, 1000, 10_000, 100_000, 1_000_000], enough: RECENT, maxLag: 20_000 };
 /** The search for the newest records ends early after so many. */
 const MAX_PASSED_RECORDS = 20_000;
-
-/** @param {Record<string, string>} titles by value @param {string} name @param {?string} chosen */
-function select(titles, name, chosen) {
-  return html("select", { name }, Object.entries(titles).map(([value, title]) => html("option", { value, selected: value === chosen }, title)));
-}
 
 class RecordBrowser {
   #topic;
@@ -52,7 +47,11 @@ class RecordBrowser {
   /** @param {object} session @param {string} topic */
   constructor(session, topic) {
     this.#topic = topic;
-    this.#csv = new CsvDownload(topic, () => ({ query: this.#chosenQuery() }));
+    this.#csv = new CsvDownload(topic, () => {
+      if (!form.reportValidity()) throw new Error("The form is incomplete.");
+      if (this.#applyForm()) this.begin();
+      return { query: this.#chosenQuery() };
+    });
     this.#showStart();
     const form = controls(() => this.#submit(),
       this.#keys.element, this.#range.element, field("Start at", this.#start), this.#placeField,
@@ -107,15 +106,13 @@ class RecordBrowser {
     this.#start = select(titles, "from", this.#startInLink());
     this.#onStartChosen();
     this.#place.value = this.#start.value === "time" ? timeForInput(query.get("at") ?? "") : query.get("at");
-    if (query.has("live")) this.#live.checked = query.get("live") === "1";
+    this.#live.checked = query.has("live") ? query.get("live") === "1" : this.#start.value === "newest";
   }
 
   #onStartChosen() {
     const example = { offset: "1200", time: "-1h, or 2030-01-31 08:00" }[this.#start.value];
     this.#place.disabled = this.#placeField.hidden = example === undefined;
     this.#place.placeholder = example ?? "";
-    this.#live.checked = this.#start.value === "newest";
-    this.#reading.stop();
   }
 
   #liveInLink() {
@@ -123,14 +120,21 @@ class RecordBrowser {
   }
 
   #submit() {
+    this.#applyForm();
+    this.begin();
+  }
+
+  /** Puts the form into the URL. False if it was there already. */
+  #applyForm() {
     const place = this.#place.disabled ? "" : this.#place.value.trim();
     const start = this.#start.value;
-    setQuery({
+    if (start !== this.#startInLink()) this.#live.checked = start === "newest";
+    const isChanged = setQuery({
       ...this.#keys.query, ...this.#range.query, partition: this.#partition.value, isolation: this.#isolation.value,
       start: start === "newest" && !this.#range.query.to ? null : start, at: start === "time" ? timeForLink(place) : place,
     }, { isStep: true });
     setQuery({ live: this.#liveInLink() });
-    this.begin();
+    return isChanged;
   }
 
   /** What the URL asks for. A download that starts at "the newest" has all records. */

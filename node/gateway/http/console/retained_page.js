@@ -4,19 +4,19 @@ import { currentQuery, setQuery } from "./address.js";
 import { get, MAX_LISTED } from "./api.js";
 import { html, update } from "./dom.js";
 import * as format from "./format.js";
+import { refreshNow } from "./pacing.js";
 import { valueLine } from "./value_view.js";
-import { button, controls, field, notice, onActions, table, textInput } from "./widgets.js";
+import { actionButton, button, controls, field, notice, onActions, table, textInput } from "./widgets.js";
 import { clearRetained, setRetained } from "./write_dialogs.js";
 
 /** @param {string} action @param {string} label @param {object} message */
-const actionButton = (action, label, { mqtt_topic: name }) =>
-  html("button", { type: "button", "data-action": action, "data-name": name, "aria-label": `${label} ${name}` }, label);
+const rowButton = (action, label, { mqtt_topic: name }) => actionButton(action, label, { "data-name": name, "aria-label": `${label} ${name}` });
 
 const COLUMNS = [
   { title: "MQTT topic", cell: (each) => format.visible(each.mqtt_topic) },
   { title: "Value", cell: (each) => html("samp", {}, valueLine(each)) },
   { title: "Published", optional: true, cell: (each) => format.time(each.timestamp_ms) },
-  { title: "Change", cell: (each) => [actionButton("edit", "Edit", each), " ", actionButton("clear", "Clear", each)] },
+  { title: "Change", cell: (each) => [rowButton("edit", "Edit", each), " ", rowButton("clear", "Clear", each)] },
 ];
 
 /** @returns {import("./main.js").Page} */
@@ -26,7 +26,11 @@ export function retainedPage() {
   const list = html("div");
   let shown = [];
   async function refresh() {
-    const { messages, more } = await get(["mqtt", "retained"], { filter: currentQuery().get("filter"), limit: MAX_LISTED });
+    const { messages, more } = await get(["mqtt", "retained"], { filter: currentQuery().get("filter"), limit: MAX_LISTED })
+      .catch((error) => {
+        update(list); // it may be that of another filter
+        throw error;
+      });
     shown = messages;
     update(list, table("Retained messages", COLUMNS, messages, "No retained message matches."),
       more && notice("There are more retained messages. A narrower filter shows them."));
@@ -38,7 +42,8 @@ export function retainedPage() {
   });
   function applyFilter() {
     setQuery({ filter: filter.value });
-    refresh().then(() => tell(""), (error) => tell(error.message));
+    tell("");
+    refreshNow();
   }
   const form = controls(applyFilter, field("MQTT topic filter", filter), html("button", {}, "Show"),
     button("Set a message", () => setRetained({}, tell), { name: "set" }));

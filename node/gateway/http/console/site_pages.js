@@ -7,15 +7,23 @@ import * as format from "./format.js";
 import { isAdmin } from "./permissions.js";
 import {
   actionButton, advice, badge, confirmDialog, factList, field, filteredList, link, notice, onActions, openDialog,
-  showRejection, table, tally, textInput,
+  table, tally, textInput,
 } from "./widgets.js";
 
 /** A longer table makes each refresh slow. The filter searches all sites. */
 const MAX_ROWS = 200;
+/** For a slow line. */
+const LEEWAY_MS = 3000;
 /** In the order of the list. */
-const TONES = { silent: "bad", catching_up: "warn", heard: "plain", caught_up: "good" };
+const TONES = { silent: "bad", overdue: "warn", catching_up: "warn", heard: "plain", caught_up: "good" };
 const STATES = Object.keys(TONES);
 const collator = new Intl.Collator("en", { numeric: true });
+
+/** The hub gives a site some minutes before it calls it silent, but its last report is out of date sooner. @param {object} site */
+function asOfNow(site) {
+  const isOverdue = site.state !== "silent" && hasReported(site) && site.silent_ms > 1.25 * site.interval_ms + LEEWAY_MS;
+  return isOverdue ? { ...site, state: "overdue" } : site;
+}
 
 /** A site with problems is not green, since a phone hides their column. @param {object} site */
 const stateBadge = ({ state, problems }) =>
@@ -24,8 +32,8 @@ const stateBadge = ({ state, problems }) =>
 /** @param {object} site */
 const problemBadges = ({ problems }) => problems.map((kind) => [badge("warn", format.visible(kind)), " "]);
 
-/** Silent sites come first, and then those with problems. @param {object} site */
-const rank = ({ state, problems }) => (state === "silent" ? 0 : problems.length > 0 ? 1 : 2 + STATES.indexOf(state));
+/** Silent and overdue sites come first, and then those with problems. @param {object} site */
+const rank = ({ state, problems }) => Math.min(STATES.indexOf(state), problems.length > 0 ? STATES.indexOf("overdue") + 0.5 : Infinity);
 
 /** @param {object} site */
 const searchText = ({ name, state, release, problems }) => [name, format.words(state), release, ...problems].join("\n");
@@ -40,9 +48,9 @@ const boxes = ({ usage }) => (usage ? `${usage.living_boxes} of ${usage.boxes}` 
 function siteTable(sites, isFiltered, nowMs) {
   const columns = [
     { title: "Site", cell: (each) => link("sites", each.name) },
-    { title: "State", cell: stateBadge },
     { title: "Last heard", numeric: true, cell: (each) => (each.last_heard_ms == null ? "never" : format.ago(each.last_heard_ms, nowMs)) },
-    { title: "Complete until", numeric: true, optional: true, cell: (each) => format.ago(each.complete_until_ms, nowMs) },
+    { title: "State", cell: stateBadge },
+    { title: "Complete until", numeric: true, optional: true, cell: (each) => format.clock(each.complete_until_ms) },
     { title: "Lag", numeric: true, optional: true, cell: (each) => format.count(hasReported(each) ? each.lag_records : null) },
     { title: "Boxes", numeric: true, optional: true, cell: boxes },
     { title: "Devices", numeric: true, optional: true, cell: ({ usage }) => format.count(usage?.devices) },
@@ -93,12 +101,11 @@ export function sitesPage(session) {
   const list = filteredList("Filter by name, state, release or problem", searchText, (...shown) => siteTable(...shown, nowMs));
   const [head, foot, outcome] = [html("div"), html("div"), html("div", { role: "status" })];
   async function refresh() {
-    const listed = await get(["sites"]).catch((error) => showRejection(head, error));
-    list.element.hidden = foot.hidden = !listed;
-    if (!listed) return;
+    const listed = await get(["sites"]);
+    const sites = listed.sites.map(asOfNow);
     nowMs = listed.now_ms;
-    update(head, listed.warnings.map((each) => notice(advice(each))), tally(TONES, listed.sites));
-    list.show(listed.sites.sort((a, b) => rank(a) - rank(b) || collator.compare(a.name, b.name)));
+    update(head, listed.warnings.map((each) => notice(advice(each))), tally(TONES, sites));
+    list.show(sites.sort((a, b) => rank(a) - rank(b) || collator.compare(a.name, b.name)));
     update(foot, html("h2", {}, "Expectations"), expectationTable(listed.expectations, isAdmin(session)),
       isAdmin(session) && html("p", {}, actionButton("expect", "Expect sites")));
   }
@@ -110,8 +117,8 @@ export function sitesPage(session) {
 function facts(site) {
   const reported = (content) => (hasReported(site) ? content : "–");
   return [
-    ["State", stateBadge(site)],
     ["Last heard", site.last_heard_ms == null ? "never" : format.moment(site.last_heard_ms)],
+    ["State", stateBadge(site)],
     ["Expected within", format.duration(site.expected_within_ms)],
     ["Keep-alive or round", format.duration(site.interval_ms)],
     ["Complete until", format.moment(site.complete_until_ms)],
@@ -130,7 +137,7 @@ function facts(site) {
 
 /** @param {object} site */
 function silenceCard(site) {
-  return html("section", { class: "card health bad stall" },
+  return html("section", { class: `card health stall ${TONES[site.state]}` },
     html("h2", {}, site.last_heard_ms == null ? "Expected, but never heard" : `Silent for at least ${format.duration(site.silent_ms)}`),
     html("p", {}, advice("If the site is running, `sedge link list` there shows why its link is stalled."),
       hasReported(site) && " The figures below are from its last report."));
@@ -140,10 +147,9 @@ function silenceCard(site) {
 export function sitePage(session, name) {
   const [element, outcome] = [html("div"), html("div", { role: "status" })];
   async function refresh() {
-    const site = await get(["sites", name]).catch((error) => showRejection(element, error));
-    if (!site) return;
+    const site = asOfNow(await get(["sites", name]));
     update(element,
-      html("div", {}, site.state === "silent" && silenceCard(site)),
+      html("div", {}, ["silent", "overdue"].includes(site.state) && silenceCard(site)),
       factList(facts(site)),
       html("p", { class: "hint" }, site.state === "heard"
         ? "This site has sent no report yet."

@@ -1,14 +1,16 @@
 // The list of topics, and the page of one topic.
 
 import { address } from "./address.js";
-import { get, getList } from "./api.js";
+import { getTopic, getTopics } from "./api.js";
 import { html, update } from "./dom.js";
 import * as format from "./format.js";
-import { sum } from "./history.js";
-import { NO_RIGHTS, rightsOn } from "./permissions.js";
+import { total } from "./history.js";
+import { mayCreateTopics, NO_RIGHTS, rightsOn } from "./permissions.js";
 import { plot, sparkline } from "./plot.js";
-import { badge, bar, filteredList, internalLast, link, listLimit, onActions, table, topicTabs } from "./widgets.js";
-import { editTopicSetting } from "./write_dialogs.js";
+import {
+  badge, bar, button, filteredList, internalLast, link, listLimit, onActions, table, topicTabs, unknownPartitions,
+} from "./widgets.js";
+import { createTopic, editTopicSetting } from "./write_dialogs.js";
 
 /** @typedef {import("./history.js").History} History */
 
@@ -22,41 +24,43 @@ function stateBadge(partitions) {
 
 /** Compaction leaves offsets without records. @param {object} topic */
 function recordCount({ partitions, config }) {
-  const isKnown = !config.cleanup?.includes("compact") && partitions.every((each) => each.high_watermark != null);
-  return isKnown ? sum(partitions.map((each) => each.high_watermark - each.start)) : null;
+  return config.cleanup?.includes("compact") ? null : total(partitions.map((each) => each.high_watermark && each.high_watermark - each.start));
 }
 
 /** @param {History} history @param {object[]} topics @param {boolean} isFiltered */
 function topicTable(history, topics, isFiltered) {
-  const largest = Math.max(0, ...topics.map((topic) => topic.bytes ?? 0));
+  const size = ({ topic }) => history.latest(`bytes:${topic}`);
+  const largest = Math.max(0, ...topics.map((topic) => size(topic).value));
   const replicas = ({ partitions: [first] }) => (first.moving_to ?? first.replicas).length;
-  const rates = ({ topic }) => [sparkline(history.series(`rate:${topic}`)), format.rate(history.latest(`rate:${topic}`))];
+  const rates = ({ topic }) => [sparkline(history.series(`rate:${topic}`)), format.atLeast(history.latest(`rate:${topic}`), format.rate)];
   return table("Topics", [
     { title: "Topic", cell: (topic) => link("topics", topic.topic) },
     { title: "State", cell: (topic) => stateBadge(topic.partitions) },
     { title: "Partitions", numeric: true, optional: true, cell: (topic) => format.count(topic.partitions.length) },
     { title: "Replicas", numeric: true, optional: true, cell: replicas },
-    { title: "Records", numeric: true, optional: true, cell: (topic) => format.count(recordCount(topic)) },
+    { title: "Records", numeric: true, optional: true, cell: (topic) => format.atLeast(recordCount(topic), format.count) },
     { title: "Written", numeric: true, cell: rates },
-    { title: "Size", numeric: true, cell: (topic) => [bar("Size", topic.bytes, largest), format.bytes(topic.bytes)] },
+    { title: "Size", numeric: true, cell: (topic) => [bar("Size", size(topic).value, largest), format.atLeast(size(topic), format.bytes)] },
   ], topics, isFiltered ? "No topic matches." : ["There are no topics. ", html("code", {}, "sedge topic create NAME"), " makes one."]);
 }
 
-/** @param {History} history @returns {import("./main.js").Page} */
-export function topicsPage(history) {
-  const plots = html("div", { class: "plots" });
+/** @param {object} session @param {History} history @returns {import("./main.js").Page} */
+export function topicsPage(session, history) {
+  const head = html("div");
   const list = filteredList("Find a topic", (topic) => topic.topic, (...shown) => topicTable(history, ...shown));
   const footer = html("div");
+  const create = button("Create a topic", createTopic, { name: "create", class: "actions" });
+  mayCreateTopics(session).then((may) => may && list.controls.append(create));
   async function refresh() {
-    const { items, more } = await getList("topics", "topic");
-    history.addTopics(items);
-    update(plots,
+    const { items, more } = await getTopics();
+    history.addTopics({ items, more });
+    update(head, unknownPartitions(items), html("div", { class: "plots" },
       plot("Records written", history.series("rate"), format.rate),
-      plot("Size of all topics", history.series("bytes"), format.bytes));
+      plot("Size of all topics", history.series("bytes"), format.bytes)));
     list.show(internalLast(items));
     update(footer, listLimit("topics", more));
   }
-  return { title: "Topics", element: html("div", {}, plots, list.element, footer), refresh };
+  return { title: "Topics", element: html("div", {}, head, list.element, footer), refresh };
 }
 
 const PARTITION_COLUMNS = [
@@ -93,6 +97,7 @@ export function topicPage(session, history, name) {
   let topic = null;
   let rights = NO_RIGHTS;
   const draw = () => update(element,
+    unknownPartitions([topic]),
     html("div", { class: "plots" },
       plot("Records written", history.series(`rate:${name}`), format.rate),
       plot("Size of one copy", history.series(`bytes:${name}`), format.bytes)),
@@ -102,14 +107,10 @@ export function topicPage(session, history, name) {
     table("Configuration", rights.mayManage ? [...CONFIG_COLUMNS, EDIT_COLUMN] : CONFIG_COLUMNS, Object.entries(topic.config)),
     rights.mayManage && html("p", {}, html("button", { type: "button", "data-action": "edit" }, "Set another key")));
   async function refresh() {
-    [topic, rights] = await Promise.all([get(["topics", name]), rightsOn(session, name)]);
+    [topic, rights] = await Promise.all([getTopic(name), rightsOn(session, name)]);
     history.addTopic(topic);
     draw();
   }
-  const onChanged = (changed) => {
-    topic = { ...topic, config: changed.config };
-    draw();
-  };
-  onActions(element, { edit: (data) => editTopicSetting(topic, data.name, onChanged) });
+  onActions(element, { edit: (data) => editTopicSetting(topic, data.name) });
   return { title: `Topic ${name}`, element: html("div", {}, topicTabs(name, ""), element), refresh };
 }

@@ -3,7 +3,7 @@
 import { address, currentQuery, setQuery } from "./address.js";
 import { MAX_LISTED } from "./api.js";
 import { html, update } from "./dom.js";
-import { count, visible, words } from "./format.js";
+import { count, plural, visible, words } from "./format.js";
 
 /** @typedef {import("./dom.js").Content} Content */
 /** @typedef {{title: string, cell: (row: any) => Content, numeric?: boolean, optional?: boolean}} Column */
@@ -49,18 +49,17 @@ export function tally(tones, rows) {
   }));
 }
 
-/** Shows a missing permission or object in place of the content. Throws other errors. @param {Element} parent @param {Error} error */
-export function showRejection(parent, error) {
-  const title = { 403: "You need a permission", 404: "Not found" }[error.status];
-  if (!title) throw error;
-  update(parent, html("section", { class: "card health warn rejection" }, html("h2", {}, title), html("p", {}, advice(error.message))));
-}
-
 /** @param {string} label @param {HTMLElement} input */
 export const field = (label, input) => html("label", {}, html("span", {}, label), input);
 
 /** @param {import("./dom.js").Attributes} attributes */
 export const textInput = (attributes) => html("input", { autocapitalize: "off", autocomplete: "off", spellcheck: "false", ...attributes });
+
+/** @param {Record<string, string> | Map<string, string>} titles by value @param {string} name @param {?string} [chosen] */
+export function select(titles, name, chosen) {
+  const option = ([value, title]) => html("option", { value, selected: value === chosen }, title);
+  return html("select", { name }, (titles instanceof Map ? [...titles] : Object.entries(titles)).map(option));
+}
 
 /** Not for `update`, which drops listeners. @param {string} label @param {() => void} onClick @param {import("./dom.js").Attributes} attributes */
 export function button(label, onClick, attributes = {}) {
@@ -132,27 +131,41 @@ export function topicTabs(topic, current) {
     tab("Plot", "plot", { key, from: from ?? (to ? null : "-1h"), to }));
 }
 
+/** Says why totals are partial. @param {object[]} topics */
+export function unknownPartitions(topics) {
+  const unknown = topics.flatMap((topic) => topic.partitions).filter((each) => each.bytes == null).length;
+  return unknown > 0 && notice(`Rates and sizes leave out ${plural(unknown, "partition")} without a leader that responds.`);
+}
+
 /** @param {string} what @param {boolean} more */
 export function listLimit(what, more) {
   return more && html("p", { class: "hint" }, `Only the first ${count(MAX_LISTED)} ${what} are shown and counted.`);
 }
 
+/** Keeps its text in the URL's parameter `find`. @param {string} label @param {() => void} onInput */
+export function searchBox(label, onInput) {
+  const input = textInput({ type: "search", value: currentQuery().get("find") });
+  input.addEventListener("input", () => {
+    setQuery({ find: input.value });
+    onInput();
+  });
+  return html("div", { class: "controls" }, field(label, input));
+}
+
+export const searchedText = () => (currentQuery().get("find") ?? "").trim();
+
 /**
- * A list with a search box above it. `show` replaces the rows.
+ * A list with a search box above it. `show` replaces the rows, and `controls` has the box.
  * @param {string} label @param {(row: any) => string} nameOf @param {(rows: any[], isFiltered: boolean) => Content} draw
  */
 export function filteredList(label, nameOf, draw) {
-  const input = textInput({ type: "search", value: currentQuery().get("find") });
   const list = html("div");
   let all = [];
   const show = (rows) => {
     all = rows;
-    const wanted = input.value.trim().toLowerCase();
+    const wanted = searchedText().toLowerCase();
     update(list, draw(all.filter((row) => nameOf(row).toLowerCase().includes(wanted)), wanted !== ""));
   };
-  input.addEventListener("input", () => {
-    setQuery({ find: input.value });
-    show(all);
-  });
-  return { element: html("div", {}, html("div", { class: "controls" }, field(label, input)), list), show };
+  const box = searchBox(label, () => show(all));
+  return { element: html("div", {}, box, list), controls: box, show };
 }

@@ -1,7 +1,9 @@
-// The forms that change something: a new record, a key's value, a retained message, and a topic's setting.
+// The forms that change something: a new record, a key's value, a retained message, a topic, and a topic's setting.
 
+import { address } from "./address.js";
 import { change, fitsPath, get } from "./api.js";
 import { html } from "./dom.js";
+import { filterFor } from "./filter_fields.js";
 import * as format from "./format.js";
 import { base64Of, bytesOf } from "./msgpack.js";
 import { parseJson } from "./value_tree.js";
@@ -10,6 +12,7 @@ import { confirmDialog, field, openDialog, textInput } from "./widgets.js";
 
 const NOT_FOUND = 404;
 const PRECONDITION_FAILED = 412;
+const RETAIN = "mqtt.retain";
 
 /** @param {...import("./dom.js").Content} content */
 const hint = (...content) => html("p", { class: "hint" }, content);
@@ -62,6 +65,24 @@ function headerLines(text) {
 const placeOf = ({ records: [{ partition, offset }] }) => `partition ${partition}, offset ${offset}`;
 
 /**
+ * Whether a write to this key must be retained, or else new MQTT subscribers would go on getting the former value.
+ * @param {string} topic @param {?string} key @param {object} last the key's last record, if it is known
+ */
+async function isRetained(topic, key, last) {
+  if (!key) return false;
+  if (last?.key === key && last.headers[RETAIN] === "1") return true;
+  if (filterFor(key) !== key) return false;
+  const { messages } = await get(["mqtt", "retained"], { filter: key }).catch((error) => {
+    if (![400, 403, NOT_FOUND].includes(error.status)) throw error;
+    return { messages: [] }; // the key is no MQTT topic, or none that the user may read
+  });
+  return messages.some((each) => each.topic === topic);
+}
+
+/** @param {boolean} retains @param {Uint8Array} [value] */
+const retainedOutcome = (retains, value) => (retains ? ` The retained message is ${value?.length > 0 ? "replaced" : "cleared"}.` : "");
+
+/**
  * @param {string} topic @param {import("./permissions.js").Rights} rights @param {object} model a record to begin with, or {}
  * @param {(outcome: string) => void} onDone
  */
@@ -72,10 +93,14 @@ export function publishRecord(topic, { writableKeys }, model, onDone) {
   openDialog(`Publish to ${topic}`, [
     field("Key", key), writableKeys.length > 0 && hint("You may write these keys: ", format.visible(writableKeys.join(", "))),
     value.element, field("Headers", headers),
+    hint("If the key has a retained MQTT message, the value replaces it, unless you give the header ", html("code", {}, `${RETAIN}=0`), "."),
   ], "Publish", async () => {
-    const record = { key: key.value || null, header_list: headerLines(headers.value), value_base64: base64Of(value.bytes()) };
+    const [list, bytes] = [headerLines(headers.value), value.bytes()];
+    const retains = !list.some((each) => each.name === RETAIN) && await isRetained(topic, key.value, model);
+    if (retains) list.push({ name: RETAIN, value: "1" });
+    const record = { key: key.value || null, header_list: list, value_base64: base64Of(bytes) };
     const stored = await change("POST", ["topics", topic, "records"], { query: { input: "json" }, body: JSON.stringify(record) });
-    onDone(`Published at ${placeOf(stored)}.`);
+    onDone(`Published at ${placeOf(stored)}.${retainedOutcome(retains, bytes)}`);
   });
 }
 
@@ -97,11 +122,13 @@ class KeyChange {
         hint("First set partitions_fixed=true on the topic's page. Without it the node cannot rule out that you overwrite someone else's change, and refuses."));
   }
 
-  /** @param {"PUT" | "DELETE"} method @param {Uint8Array} [body] */
+  /** @param {"PUT" | "DELETE"} method @param {Uint8Array} [body] @returns {Promise<string>} the end of a sentence that tells of it */
   async send(method, body) {
     const condition = this.#seen ? { "If-Match": `"${this.#seen.offset}"` } : { "If-None-Match": "*" };
+    const retains = await isRetained(this.#path[1], this.#path[3], this.#seen);
     try {
-      return await change(method, this.#path, { body, headers: condition });
+      const stored = await change(method, this.#path, { query: { retain: retains ? "true" : null }, body, headers: condition });
+      return `at ${placeOf(stored)}.${retainedOutcome(retains, body)}`;
     } catch (error) {
       if (error.status !== PRECONDITION_FAILED) throw error;
     }
@@ -119,10 +146,10 @@ class KeyChange {
 export function editValue(topic, record, onDone) {
   const value = new ValueFields(record);
   const key = new KeyChange(topic, record);
-  const hasHeaders = Object.keys(record.headers).some((name) => name !== "sedge.writer");
+  const hasHeaders = Object.keys(record.headers).some((name) => name !== "sedge.writer" && name !== RETAIN);
   openDialog(`Edit ${format.visible(record.key)}`,
     [value.element, hasHeaders && hint("The new value will not have the headers of the present one."), key.element],
-    "Save", async () => onDone(`Saved at ${placeOf(await key.send("PUT", value.bytes()))}.`));
+    "Save", async () => onDone(`Saved ${await key.send("PUT", value.bytes())}`));
 }
 
 /** @param {object} topic @param {object} record @param {(outcome: string) => void} onDone */
@@ -130,7 +157,7 @@ export function deleteKey(topic, record, onDone) {
   const key = new KeyChange(topic, record);
   openDialog(`Delete ${format.visible(record.key)}?`,
     [html("p", {}, "Readers get a tombstone, and compaction removes the key's values."), key.element],
-    "Delete", async () => onDone(`Deleted at ${placeOf(await key.send("DELETE"))}.`));
+    "Delete", async () => onDone(`Deleted ${await key.send("DELETE")}`));
   document.querySelector("dialog .controls [type=button]").focus();
 }
 
@@ -139,10 +166,11 @@ export function setRetained(message, onDone) {
   const name = textInput({ name: "mqtt-topic", value: message.mqtt_topic, required: true });
   const value = new ValueFields(message);
   openDialog("Set a retained message",
-    [field("MQTT topic", name), value.element, hint("Subscribers get it at once, and each new subscriber gets it first.")],
+    [field("MQTT topic", name), value.element, hint("Subscribers get it at once, and each new subscriber gets it first. An empty value clears it.")],
     "Publish", async () => {
-      await change("PUT", ["mqtt", "retained"], { query: { mqtt_topic: name.value }, body: value.bytes() });
-      onDone(`Published to ${format.visible(name.value)}.`);
+      const body = value.bytes();
+      await change("PUT", ["mqtt", "retained"], { query: { mqtt_topic: name.value }, body });
+      onDone(`${body.length > 0 ? "Published to" : "Cleared"} ${format.visible(name.value)}.`);
     });
 }
 
@@ -154,8 +182,27 @@ export function clearRetained(name, onDone) {
   });
 }
 
-/** @param {object} topic @param {string | undefined} name @param {(topic: object) => void} onDone */
-export function editTopicSetting(topic, name, onDone) {
+export function createTopic() {
+  const name = textInput({ name: "topic", required: true });
+  const partitions = html("input", { name: "partitions", type: "number", min: 1, value: 1, required: true });
+  const replicas = html("input", { name: "replicas", type: "number", min: 1, placeholder: "auto" });
+  const retention = textInput({ name: "retention", placeholder: "the default, or such as 30d" });
+  const compacts = html("input", { name: "compact", type: "checkbox" });
+  openDialog("Create a topic", [
+    field("Name", name), html("div", { class: "controls" }, field("Partitions", partitions), field("Replicas", replicas)),
+    field("Keep records for", retention), html("label", { class: "switch" }, compacts, "Keep only the last value of each key"),
+  ], "Create", async () => {
+    const [topic, kept] = [name.value.trim(), retention.value.trim()];
+    const cleanup = kept ? "compact,delete" : "compact";
+    const config = { ...(kept && { retention: kept }), ...(compacts.checked && { cleanup, partitions_fixed: "true" }) };
+    const body = JSON.stringify({ topic, partitions: partitions.value, replicas: replicas.value || undefined, config });
+    await change("POST", ["topics"], { body });
+    location.assign(address(["topics", topic]));
+  });
+}
+
+/** @param {object} topic @param {string | undefined} name */
+export function editTopicSetting(topic, name) {
   const key = textInput({ name: "setting", value: name, required: true, placeholder: "such as partitions_fixed" });
   const value = textInput({ name: "value", value: topic.config[name], required: true });
   openDialog(`Set ${name ?? "a key"} of ${topic.topic}`, [
@@ -163,6 +210,6 @@ export function editTopicSetting(topic, name, onDone) {
     (!name || /retention|cleanup/.test(name)) && hint("A lower retention or another cleanup can delete records for good."),
   ], "Save", async () => {
     const body = JSON.stringify({ config: { [key.value.trim()]: value.value.trim() } });
-    onDone(await change("PATCH", ["topics", topic.topic], { body }));
+    await change("PATCH", ["topics", topic.topic], { body });
   });
 }
