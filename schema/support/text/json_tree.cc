@@ -46,13 +46,13 @@ class JsonTreeBuilder : public rapidjson::BaseReaderHandler<rapidjson::UTF8<>, J
 
     // The library turns the escape of a lone low surrogate into bytes that are not UTF-8.
     bool is_whole(std::string_view text) {
-        if (has_escapes_ && !is_utf8(as_bytes(text))) error_ = "with half of a surrogate pair in a string";
+        if (has_escapes_ && !is_utf8(as_bytes(text))) error_ = "has half of a surrogate pair in a JSON string";
         return error_.empty();
     }
 
     JsonNode* add(Kind kind, std::string_view text) {
         if (++nodes_ > max_nodes_) {
-            error_ = formatted("with more than {} values", max_nodes_);
+            error_ = formatted("has more than {} JSON values", max_nodes_);
             return nullptr;
         }
         if (depth_ == 0) return &(root_ = {kind, {}, std::string(text), {}});
@@ -64,7 +64,7 @@ class JsonTreeBuilder : public rapidjson::BaseReaderHandler<rapidjson::UTF8<>, J
     }
 
     bool begin_nested(Kind kind) {
-        if (depth_ == kMaxJsonDepth) error_ = formatted("nested deeper than {} levels", kMaxJsonDepth);
+        if (depth_ == kMaxJsonDepth) error_ = formatted("nests JSON deeper than {} levels", kMaxJsonDepth);
         JsonNode* node = error_.empty() ? add(kind, {}) : nullptr;
         if (node == nullptr) return false;
         if (kind == Kind::object && nodes_ <= kUsualMembers) node->children.reserve(kUsualMembers);
@@ -130,8 +130,8 @@ void append_compact_json(const JsonNode& node, std::string& out) {
 [[gnu::flatten]] Result<JsonNode> parse_json(std::string_view text, std::size_t max_nodes) {
     // The library takes a zero byte for the end of its input, and would ignore the rest.
     if (const std::size_t zero = text.find('\0'); zero != std::string_view::npos)
-        return Status{ErrorCode::bad_request, formatted("at byte {}: a zero byte", zero + 1)};
-    if (!is_utf8(as_bytes(text))) return Status{ErrorCode::bad_request, "it " + not_utf8(false)};
+        return Status{ErrorCode::bad_request, formatted("is not JSON at byte {}: a zero byte", zero + 1)};
+    if (!is_utf8(as_bytes(text))) return Status{ErrorCode::bad_request, not_utf8(false)};
     const std::size_t skipped = text.starts_with(kUtf8ByteOrderMark) ? kUtf8ByteOrderMark.size() : 0;
     std::string unescaped(text.substr(skipped));
     rapidjson::InsituStringStream input(unescaped.data());
@@ -142,7 +142,7 @@ void append_compact_json(const JsonNode& node, std::string& out) {
     if (result) return root;
     if (!builder.error().empty()) return Status{ErrorCode::bad_request, builder.error()};
     return Status{ErrorCode::bad_request,
-                  formatted("at byte {}: {}", skipped + result.Offset() + 1, cause_of(result.Code()))};
+                  formatted("is not JSON at byte {}: {}", skipped + result.Offset() + 1, cause_of(result.Code()))};
 }
 
 std::string compact_json(const JsonNode& node) {
