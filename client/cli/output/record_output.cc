@@ -42,8 +42,8 @@ void RecordOutput::write_up_to(std::uint64_t position) {
     written_ += stream_.write_some(
         std::string_view(text_).substr(to_size(written_ - text_start_), to_size(position - written_)));
     is_stream_full_ = written_ < position;
-    if (unwritten_bytes() == 0) {
-        text_.clear();
+    if (unwritten_bytes() <= text_.size() / 2) {  // a slow reader may never take all
+        text_.erase(0, to_size(written_ - text_start_));
         text_start_ = written_;
     }
     note_reader_progress();

@@ -27,10 +27,10 @@ void RecordPrinter::append(const ConsumerRecord& record) {
     const auto* table = std::get_if<csv::CsvFormat>(&format_);
     if (table == nullptr) return append_json(record, output_.text());
     if (!table->append(record, output_.text()) && !std::exchange(has_noted_no_fields_, true))
-        complain(
-            formatted("note: the fields stay empty for values that are neither JSON nor msgpack, first at {} partition "
-                      "{} offset {}",
-                      place_.first, place_.second, record.offset.value));
+        complain(formatted(
+            "note: the fields stay empty for values that cannot be read as JSON or msgpack, first at {} partition "
+            "{} offset {}",
+            place_.first, place_.second, record.offset.value));
 }
 
 void RecordPrinter::hold(Records records, Place place, Offset limit) {

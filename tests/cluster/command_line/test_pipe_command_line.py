@@ -166,3 +166,19 @@ def test_the_pipe_stays_blocking_for_other_writers(sedge):
     os.close(reader)
     os.close(writer)
     assert run.wait(PATIENCE_S) == 0
+
+
+def test_a_reader_that_is_always_behind_costs_no_memory(sedge):
+    line = b"x" * 1500 + b"\n"
+    sedge.run("produce", "t", stdin=line * 100_000)
+    with sedge.spawn("consume", "t", "-o", COUNT, stdout=subprocess.PIPE, bufsize=0) as consumer:
+        try:
+            resident, left = [], 100_000 * len(line)
+            for until in (left * 3 // 4, left // 10):
+                while left > until:
+                    left -= len(consumer.stdout.read(4096))
+                with open(f"/proc/{consumer.pid}/statm") as pages:
+                    resident.append(int(pages.read().split()[1]) * os.sysconf("SC_PAGESIZE"))
+        finally:
+            consumer.kill()
+    assert resident[1] - resident[0] < 40 << 20
