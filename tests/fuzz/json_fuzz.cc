@@ -16,6 +16,8 @@ void check_tree(std::string_view text) {
         return;
     }
     const std::string compact = compact_json(*tree);
+    const auto whole = parse_json(text, SIZE_MAX, [](std::size_t depth, auto) { return depth % 2 == 1; });
+    fuzz_require(whole.ok() && compact_json(*whole) == compact, "what is kept whole is the same compact JSON");
     const auto again = parse_json(compact);
     fuzz_require(again.ok() && compact_json(*again) == compact, "compact JSON parses to the same document");
 }

@@ -93,8 +93,14 @@ LineReader::Next InputFiles::next_json(std::string_view& line) {
         }
         auto records = split_json_list(line);
         if (!records && line.find(delimiter_) != std::string_view::npos &&
-            !parse_json(without_byte_order_marks(line)).ok()) {
-            listed_ = lines_of(line, delimiter_);  // they were joined in vain, and some may be valid
+            !parse_json(without_byte_order_marks(line), SIZE_MAX, [](auto, auto) { return true; }).ok()) {
+            // The lines were joined in vain if the first one is broken, and most others are records by themselves.
+            std::deque<std::string> lines = lines_of(line, delimiter_);
+            const auto is_record = [](std::string_view each) {
+                return is_blank_line(each) || parse_json_record(each).ok();
+            };
+            if (2 * std::ranges::count_if(lines, is_record) + 1 < std::ssize(lines)) return next;
+            listed_ = std::move(lines);
             break;
         }
         if (!records) return next;

@@ -17,7 +17,7 @@ namespace {
 using JsonKind = JsonNode::Kind;
 
 constexpr std::string_view kBase64Suffix = "_base64";
-constexpr std::size_t kUsualFields = 8, kUsualMemberBytes = 32;
+constexpr std::size_t kUsualFields = 8;
 
 Status refuse_field(std::string_view name, const std::string& why) {
     return {ErrorCode::bad_request, "\"" + std::string(excerpt(name)) + "\" " + why};
@@ -31,8 +31,7 @@ std::string_view without_base64_suffix(std::string_view name) {
 Status read_bytes(std::string_view name, const JsonNode& node, std::optional<std::string>& bytes) {
     if (node.kind == JsonKind::null) return {};
     if (!name.ends_with(kBase64Suffix)) {
-        bytes.emplace().reserve(kUsualMemberBytes * node.children.size());
-        node.kind == JsonKind::string ? void(*bytes = node.text) : append_compact_json(node, *bytes);
+        bytes = node.kind == JsonKind::string ? node.text : compact_json(node);
         return {};
     }
     if (node.kind == JsonKind::string) bytes = decode_base64(node.text);

@@ -22,30 +22,34 @@ class JsonTreeBuilder : public rapidjson::BaseReaderHandler<rapidjson::UTF8<>, J
     using Kind = JsonNode::Kind;
     using Size = rapidjson::SizeType;
 
-    JsonTreeBuilder(JsonNode& root, std::size_t max_nodes, bool has_escapes)
-        : root_(root), max_nodes_(max_nodes), has_escapes_(has_escapes) {}
+    JsonTreeBuilder(JsonNode& root, std::size_t max_nodes, IsKeptWhole is_kept_whole, bool has_escapes)
+        : root_(root), max_nodes_(max_nodes), is_kept_whole_(is_kept_whole), has_escapes_(has_escapes) {}
 
-    bool Null() { return add(Kind::null, "null") != nullptr; }
-    bool Bool(bool value) { return add(Kind::boolean, value ? "true" : "false") != nullptr; }
-    bool RawNumber(const char* text, Size size, bool) { return add(Kind::number, {text, size}) != nullptr; }
+    bool Null() { return add_word(Kind::null, "null"); }
+    bool Bool(bool value) { return add_word(Kind::boolean, value ? "true" : "false"); }
+    bool RawNumber(const char* text, Size size, bool) { return add_word(Kind::number, {text, size}); }
     bool String(const char* text, Size size, bool) {
-        return is_whole({text, size}) && add(Kind::string, {text, size}) != nullptr;
+        if (whole_ != nullptr) append_string({text, size});
+        return is_text({text, size}) && (whole_ != nullptr || add(Kind::string, {text, size}) != nullptr);
     }
-    bool Key(const char* text, Size size, bool) { return is_whole(name_ = {text, size}); }
-    bool StartObject() { return begin_nested(Kind::object); }
-    bool StartArray() { return begin_nested(Kind::array); }
-    bool EndObject(Size) { return end_nested(); }
-    bool EndArray(Size) { return end_nested(); }
+    bool Key(const char* text, Size size, bool) {
+        whole_ != nullptr ? void(append_string({text, size}) += ':') : void(name_ = {text, size});
+        return is_text({text, size});
+    }
+    bool StartObject() { return begin_nested(Kind::object, '{'); }
+    bool StartArray() { return begin_nested(Kind::array, '['); }
+    bool EndObject(Size) { return end_nested('}'); }
+    bool EndArray(Size) { return end_nested(']'); }
     // NOLINTEND(readability-identifier-naming)
 
     // Why it has ended the parse, if it has.
     const std::string& error() const { return error_; }
 
   private:
-    static constexpr std::size_t kUsualMembers = 8;
+    static constexpr std::size_t kUsualMembers = 8, kUsualWholeBytes = 128;
 
     // The library turns the escape of a lone low surrogate into bytes that are not UTF-8.
-    bool is_whole(std::string_view text) {
+    bool is_text(std::string_view text) {
         if (has_escapes_ && !is_utf8(as_bytes(text))) error_ = "has half of a surrogate pair in a JSON string";
         return error_.empty();
     }
@@ -63,21 +67,52 @@ class JsonTreeBuilder : public rapidjson::BaseReaderHandler<rapidjson::UTF8<>, J
         return &node;
     }
 
-    bool begin_nested(Kind kind) {
+    // The text of the node that is kept whole, ready for its next value or name.
+    std::string& separated() {
+        if (const char last = whole_->back(); last != '{' && last != '[' && last != ':') *whole_ += ',';
+        return *whole_;
+    }
+
+    // Without escapes in the input, a string has nothing that needs one.
+    std::string& append_string(std::string_view text) {
+        has_escapes_ ? append_json_string(text, separated()) : void((separated() += '"').append(text) += '"');
+        return *whole_;
+    }
+
+    bool add_word(Kind kind, std::string_view text) {
+        return whole_ != nullptr ? !separated().append(text).empty() : add(kind, text) != nullptr;
+    }
+
+    bool begin_nested(Kind kind, char bracket) {
         if (depth_ == kMaxJsonDepth) error_ = formatted("nests JSON deeper than {} levels", kMaxJsonDepth);
-        JsonNode* node = error_.empty() ? add(kind, {}) : nullptr;
-        if (node == nullptr) return false;
-        if (kind == Kind::object && nodes_ <= kUsualMembers) node->children.reserve(kUsualMembers);
-        open_[depth_++] = node;
+        if (!error_.empty()) return false;
+        if (whole_ != nullptr) {
+            separated() += bracket;
+        } else if (JsonNode* node = open_[depth_] = add(kind, {}); node == nullptr) {
+            return false;
+        } else if (is_kept_whole_ != nullptr && is_kept_whole_(depth_, node->name)) {
+            if (nodes_ <= kUsualMembers) node->text.reserve(kUsualWholeBytes);
+            whole_ = &(node->text += bracket);
+            whole_depth_ = depth_;
+        } else if (kind == Kind::object && nodes_ <= kUsualMembers) {
+            node->children.reserve(kUsualMembers);
+        }
+        ++depth_;
         return true;
     }
 
-    bool end_nested() { return depth_-- != 0; }
+    bool end_nested(char bracket) {
+        if (whole_ != nullptr) *whole_ += bracket;
+        if (--depth_ == whole_depth_) whole_ = nullptr;
+        return true;
+    }
 
     JsonNode& root_;
     const std::size_t max_nodes_;
+    const IsKeptWhole is_kept_whole_;
     const bool has_escapes_;
-    std::size_t nodes_ = 0, depth_ = 0;
+    std::size_t nodes_ = 0, depth_ = 0, whole_depth_ = 0;
+    std::string* whole_ = nullptr;
     std::array<JsonNode*, kMaxJsonDepth> open_;  // only the innermost one gets children, so the others stay in place
     std::string_view name_;
     std::string error_;
@@ -115,7 +150,7 @@ void append_json_string(std::string_view text, std::string& out) {
 void append_compact_json(const JsonNode& node, std::string& out) {
     if (node.kind == JsonNode::Kind::string) return append_json_string(node.text, out);
     const bool is_object = node.kind == JsonNode::Kind::object;
-    if (!is_object && node.kind != JsonNode::Kind::array) return void(out += node.text);
+    if (!node.text.empty()) return void(out += node.text);
     out += is_object ? '{' : '[';
     for (const JsonNode& child : node.children) {
         if (&child != &node.children.front()) out += ',';
@@ -127,7 +162,7 @@ void append_compact_json(const JsonNode& node, std::string& out) {
 }
 
 // Otherwise the library's parser makes several calls for each value.
-[[gnu::flatten]] Result<JsonNode> parse_json(std::string_view text, std::size_t max_nodes) {
+[[gnu::flatten]] Result<JsonNode> parse_json(std::string_view text, std::size_t max_nodes, IsKeptWhole is_kept_whole) {
     // The library takes a zero byte for the end of its input, and would ignore the rest.
     if (const std::size_t zero = text.find('\0'); zero != std::string_view::npos)
         return Status{ErrorCode::bad_request, formatted("is not JSON at byte {}: a zero byte", zero + 1)};
@@ -136,7 +171,7 @@ void append_compact_json(const JsonNode& node, std::string& out) {
     std::string unescaped(text.substr(skipped));
     rapidjson::InsituStringStream input(unescaped.data());
     JsonNode root;
-    JsonTreeBuilder builder(root, max_nodes, text.contains('\\'));
+    JsonTreeBuilder builder(root, max_nodes, is_kept_whole, text.contains('\\'));
     const rapidjson::ParseResult result =
         rapidjson::Reader().Parse<rapidjson::kParseInsituFlag | rapidjson::kParseNumbersAsStringsFlag>(input, builder);
     if (result) return root;

@@ -22,8 +22,12 @@ struct JsonNode {
     std::vector<JsonNode> children;
 };
 
+// Whether an object or array becomes one node, whose `text` is its compact JSON. The root has the depth 0.
+using IsKeptWhole = bool (*)(std::size_t depth, std::string_view name);
+
 // A node takes about 100 bytes, so a caller that does not trust the text limits their number.
-Result<JsonNode> parse_json(std::string_view text, std::size_t max_nodes = SIZE_MAX);
+Result<JsonNode> parse_json(std::string_view text, std::size_t max_nodes = SIZE_MAX,
+                            IsKeptWhole is_kept_whole = nullptr);
 // The node as JSON without spaces.
 std::string compact_json(const JsonNode& node);
 void append_compact_json(const JsonNode& node, std::string& out);

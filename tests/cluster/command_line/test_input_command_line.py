@@ -54,6 +54,14 @@ def test_json_may_be_one_document(sedge):
     assert pairs(sedge) == KEYED_RECORDS * 2 * len(texts)
 
 
+def test_an_array_that_is_not_json_is_refused_whole_with_the_place(sedge):
+    text = json.dumps([{"value": 1}, {"value": float("nan")}, {"value": 3}]).replace("[", "[\n")
+    text = text.replace("}, ", "},\n").replace("]", "\n]")
+    refused = sedge.run("produce", "t", "--input", "json", stdin=text.encode(), ok=False)
+    assert b"at byte %d" % (text.index("NaN") + 1) in refused.stderr
+    assert pairs(sedge) == []
+
+
 def test_a_bad_record_in_json_holds_no_other_up(sedge):
     for data, line in ((b'[{"value": "a"}, 7, {"value": "b"}]', b"line 2"), (b'[INFO] x\n{"value": "c"}', b"line 1")):
         assert line in sedge.run("produce", "t", "--input", "json", stdin=data, ok=False).stderr
