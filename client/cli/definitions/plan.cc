@@ -1,6 +1,7 @@
 #include "client/cli/definitions/plan.h"
 
 #include "client/cli/exit_code.h"
+#include "client/cli/mqtt/lag_warning.h"
 #include "client/cli/output/complaint.h"
 #include "client/cli/output/output.h"
 #include "schema/support/closest_name.h"
@@ -80,6 +81,8 @@ int carry_out(const Context& context, Plan& plan, const std::string& path, bool 
         complain(line == 0 ? message : formatted("{}:{}: {}", path, line, message));
     if (!plan.mistakes.empty()) return refuse_usage("nothing was changed");
     for (const std::string& each : plan.warnings) complain("warning: " + each);
+    if (std::ranges::any_of(plan.changes, [](const PlannedChange& each) { return each.kind == "rule"; }))
+        warn_of_overtaking(plan.mesh.calls);
     for (const PlannedChange& each : plan.changes) {
         if (const Status status = is_check ? Status{} : each.make(); !status.ok()) {
             const int code = report_failure(context, formatted("{} {} {}", each.action, each.kind, each.name), status);

@@ -2,6 +2,7 @@
 #include "client/cli/mqtt/commands.h"
 
 #include <utility>
+#include "client/cli/mqtt/lag_warning.h"
 #include "client/cli/one_request.h"
 #include "client/cli/output/complaint.h"
 #include "client/cli/output/output.h"
@@ -28,17 +29,12 @@ void extend_uplink(backup::MeshCalls& calls, LinkDefinition link, const std::vec
                                status.message);
 }
 
-// A link keeps the order within a topic, and a rule moves an MQTT topic to another one.
 void follow_rules(backup::MeshCalls& calls, const MqttRulesResponse& rules) {
+    warn_of_overtaking(calls);
     const Reply reply = calls.call({}, ListLinksRequest{});
     if (!reply.status.ok()) return;
     for (const LinkInfo& each : std::get<ListLinksResponse>(reply.body).links) {
         if (is_uplink(each.link)) extend_uplink(calls, each.link, mqtt::all_rules(rules));
-        if (each.link.push.empty() || each.status.lag_records == 0) continue;
-        complain(
-            formatted("warning: the link '{}' has a lag of {}, which the next messages of a moved MQTT topic "
-                      "may overtake; publish their retained messages again once the lag is 0",
-                      each.link.name, counted(each.status.lag_records, "record")));
     }
 }
 

@@ -5,6 +5,7 @@
 #include <array>
 #include <filesystem>
 #include <memory>
+#include <ranges>
 
 #include "client/cli/command_builder.h"
 #include "client/cli/input_file.h"
@@ -19,6 +20,7 @@
 #include "schema/support/join.h"
 #include "schema/support/printable.h"
 #include "schema/support/shell_word.h"
+#include "schema/support/text/ascii.h"
 #include "schema/support/text/json_views.h"
 
 namespace sedge::cli {
@@ -99,6 +101,20 @@ std::string box_config(const Profile& profile, const std::string& box) {
            "\"node.key\"\n";
 }
 
+// An option of `own` replaces the written one.
+std::string with_own_options(std::string_view written, const std::string& own) {
+    const auto name_in = [](const auto& line) {
+        const std::string_view text(line);
+        return trimmed(text.substr(0, text.find('=')));
+    };
+    std::string text;
+    for (const auto& line : written | std::views::split('\n')) {
+        if (!line.empty() && !std::ranges::contains(own | std::views::split('\n'), name_in(line), name_in))
+            text.append_range(line) += '\n';
+    }
+    return text + own;
+}
+
 std::string keepalived_config(const std::string& address) {
     std::string text(kKeepalivedText);
     for (const auto& [sample, own] :
@@ -121,7 +137,8 @@ Status write_box(const std::filesystem::path& folder, const Profile& profile, co
     const Result<std::string> own = std::filesystem::exists(folder / "local.toml", ignored)
                                         ? read_option_text("local.toml", folder / "local.toml", kMaxBytes)
                                         : std::string();
-    Status status = own.ok() ? files.stage("sedge.toml", box_config(profile, box) + *own, 0644) : own.status();
+    Status status =
+        own.ok() ? files.stage("sedge.toml", with_own_options(box_config(profile, box), *own), 0644) : own.status();
     if (status.ok() && !profile.address.empty())
         status = files.stage("keepalived.conf", keepalived_config(profile.address), 0644);
     if (profile.address.empty()) std::filesystem::remove(folder / "boxes" / box / "keepalived.conf", ignored);

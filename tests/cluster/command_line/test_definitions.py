@@ -1,6 +1,7 @@
 """`sedge export` and `sedge apply`, and single commands that can run twice."""
 
 import json
+import tomllib
 
 import pytest
 
@@ -162,3 +163,10 @@ def test_link_alter_keeps_the_other_options_and_the_key(new_node, keys):
     shown = Sedge(site).json("link", "describe", "up")
     assert (shown["push"], shown["every_ms"], shown["rate_limit"]) == (["a", "b"], None, 51_200)
     expect(hub, "b", write(site, "b", [b"1"]))
+
+
+def test_an_option_in_the_profile_replaces_the_one_that_init_writes(tmp_path):
+    (tmp_path / "local.toml").write_text('mqtt_listen = "127.0.0.1:1884"\n')
+    Sedge().run("init", tmp_path, "--box", "127.0.0.1")
+    options = tomllib.loads((tmp_path / "boxes/127.0.0.1/sedge.toml").read_text())
+    assert options["mqtt_listen"] == "127.0.0.1:1884" and options["listen"].endswith(":7701")

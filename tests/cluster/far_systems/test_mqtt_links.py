@@ -69,6 +69,8 @@ def test_an_mqtt_topic_keeps_its_order_when_its_topic_grows_in_an_outage(site, b
         Sedge(site).run("topic", "alter", "mqtt", f"partitions={partitions}")
     wait_for_link(site, "far", lambda shown: shown["lag_records"] > 0, "a lag")
     assert b"may overtake" in Sedge(site).run("mqtt", "rule", "add", "other/#", "other").stderr
+    (file := site.data.with_suffix(".toml")).write_text('[rules]\n"other/#" = "mqtt"\n')
+    assert b"may overtake" in Sedge(site).run("apply", file).stderr
     uplink.restore()
     found = []
     while not {(name, "last") for name in names} <= set(found):
