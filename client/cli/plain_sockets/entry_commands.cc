@@ -120,16 +120,19 @@ Result<ZmqDefinition> definition_from(const EntryArguments& given) {
 }
 
 // A topic that exists takes the settings that were given.
-Status make_topics(Admin& admin, const std::vector<NewTopic>& topics) {
+// True if the settings of an existing topic have changed.
+Result<bool> make_topics(Admin& admin, const std::vector<NewTopic>& topics) {
+    bool has_changed = false;
     for (const NewTopic& each : topics) {
-        auto topic = admin.create_topic(each);
-        if (!topic.ok() && admin.describe_topic(each.name).ok()) {
-            if (each.config.empty()) continue;
-            topic = admin.alter_topic(each.name, each.config);
-        }
-        if (!topic.ok()) return topic.status();
+        const auto created = admin.create_topic(each);
+        if (created.ok()) continue;
+        const auto before = admin.describe_topic(each.name);
+        if (!before.ok()) return created.status();
+        const auto after = each.config.empty() ? before : admin.alter_topic(each.name, each.config);
+        if (!after.ok()) return after.status();
+        has_changed = has_changed || after->config != before->config;
     }
-    return {};
+    return has_changed;
 }
 
 // Sends `Request` for each entry that the name means. Returns then(calls, names, whether any has changed).
@@ -169,8 +172,9 @@ int proxy_add(const Context& context, const EntryArguments& arguments) {
     return with_response<ZmqEntriesResponse>(
         context, what, ListZmqEntriesRequest{}, [&](backup::MeshCalls& calls, const ZmqEntriesResponse& before) -> int {
             Admin admin(context.connect_options(), context.timeout_ms);
-            if (const Status status = make_topics(admin, plan.topics); !status.ok())
-                return report_failure(context, what, status, admin.last_node());
+            const Result<bool> has_new_settings = make_topics(admin, plan.topics);
+            if (!has_new_settings.ok())
+                return report_failure(context, what, has_new_settings.status(), admin.last_node());
             bool has_changed = false;
             // The backend is first, so that a subscriber misses nothing that the frontend has taken.
             for (const ZmqDefinition* each : {&plan.backend, &plan.frontend}) {
@@ -185,6 +189,7 @@ int proxy_add(const Context& context, const EntryArguments& arguments) {
             }
             for (const ZmqDefinition* each : {&plan.backend, &plan.frontend})
                 warn_of_twins(await_sockets(calls, each->name), each->name);
+            has_changed = has_changed || *has_new_settings;
             return print_entry_change(context, arguments.name, has_changed, has_changed ? "stored" : "exists already",
                                       "proxy");
         });

@@ -10,6 +10,12 @@
 #include "schema/support/quantity.h"
 
 namespace sedge::gateway {
+namespace {
+
+constexpr std::size_t kUncountedReplyBytes = 16U << 10;
+constexpr std::uint64_t kUnreadLookMs = 5;  // a socket does not report that a reply has left
+
+}  // namespace
 
 Callers::Callers(RequestChannel& channel, PendingReplies& replies, const ZmqEntry& entry, std::uint64_t random_id)
     : replies_(replies),
@@ -20,7 +26,8 @@ Callers::Callers(RequestChannel& channel, PendingReplies& replies, const ZmqEntr
                    for (std::uint32_t i = 0; i < layout.partitions; ++i)
                        results_.assign(PartitionIndex{i}, std::nullopt);
                }),
-      description_(channel) {}
+      description_(channel),
+      unread_(entry.output_memory) {}
 
 void Callers::add_request(std::uint64_t request, RecordView& job) {
     jobs_.emplace_hint(jobs_.end(), request, Job{});
@@ -84,6 +91,17 @@ std::optional<Callers::Result> Callers::own_result(const RecordView& record) con
                   message_of(replies_.envelope_of(*request), record)};
 }
 
+bool Callers::has_turn(const Result& result, std::uint64_t now_ms) {
+    if (result.reply.cost_bytes() <= kUncountedReplyBytes) return true;
+    has_large_unread_ = true;
+    const std::size_t bytes = replies_.unread_bytes();
+    unread_.set_used(bytes);
+    if (jobs_.contains(result.request) && bytes >= unread_.limit_bytes(SIZE_MAX) && !unread_.has_turn(now_ms))
+        return false;
+    unread_.leave_line();
+    return true;
+}
+
 bool Callers::settle(const Result& result) {
     const auto found = jobs_.find(result.request);
     if (found == jobs_.end()) return true;
@@ -104,15 +122,22 @@ std::uint64_t Callers::poll(std::uint64_t now_ms) {
     if (std::exchange(known_discontinuities_, counters().discontinuities) != counters().discontinuities)
         fail_stored({ErrorCode::offset_out_of_range, "results are lost, perhaps also this job's"});
     std::size_t records = 0;
-    for (; records < kMaxRecordsPerPoll && (!early_ || settle(*early_)); ++records) {
+    for (; records < kMaxRecordsPerPoll && (!early_ || (has_turn(*early_, now_ms) && settle(*early_))); ++records) {
         early_.reset();
         const ConsumedRecord* consumed = results_.next();
         if (consumed == nullptr) break;
         early_ = own_result(consumed->record);
         results_.acknowledge(consumed->ticket);
     }
-    return std::min(
-        {results_.poll(now_ms), look_for_deleted_jobs(now_ms), records == kMaxRecordsPerPoll ? now_ms : kNeverMs});
+    if (has_large_unread_) {
+        const std::size_t bytes = replies_.unread_bytes();
+        has_large_unread_ = early_ || bytes > kUncountedReplyBytes;
+        unread_.set_used(has_large_unread_ ? bytes : 0);
+    }
+    const std::uint64_t look_ms =
+        !has_large_unread_ ? kNeverMs : now_ms + (early_ ? kUnreadLookMs : 20 * kUnreadLookMs);
+    return std::min({look_ms, results_.poll(now_ms), look_for_deleted_jobs(now_ms),
+                     records == kMaxRecordsPerPoll ? now_ms : kNeverMs});
 }
 
 }  // namespace sedge::gateway

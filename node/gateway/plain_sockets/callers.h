@@ -51,6 +51,8 @@ class Callers {
     };
 
     std::optional<Result> own_result(const RecordView& record) const;
+    // False while unread replies fill the memory. The topic then holds the further results.
+    bool has_turn(const Result& result, std::uint64_t now_ms);
     // False while the place of the request's job is not known.
     bool settle(const Result& result);
     void fail_stored(const Status& cause);
@@ -65,6 +67,8 @@ class Callers {
     std::map<std::uint64_t, Job> jobs_;  // by request
     std::optional<Result> early_;        // it has overtaken the acknowledgement of its job
     std::string header_;
+    MemoryAccount unread_;
+    bool has_large_unread_ = false;
     bool is_ready_ = false;
 };
 

@@ -45,15 +45,16 @@ std::uint64_t JobBridge::poll(std::uint64_t now_ms, std::uint64_t wall_ms) {
     follow_assignment();
     if (has_jobs_to_hand_over()) group_.prolong_handover(now_ms);
     bool has_more = receive();
-    end_late_jobs();
+    const bool holds_replies = results_ && results_->is_full();  // which is no delay of their workers
+    if (!holds_replies) end_late_jobs();
     follow_peers();
     const bool awaits_results = results_ && !results_->has_capacity();
     has_more = start_jobs() || has_more;
     memory_.set_used(queue_.bytes());
-    const std::uint64_t next_ms =
-        std::min({next_timeout_ms_, dismiss_workers(), grace_.update(now_ms, has_workers(), group_),
-                  failures_.poll(now_ms), results_ ? results_->poll(now_ms) : kNeverMs, group_.poll(now_ms)});
-    has_more = has_more || (awaits_results && results_->has_capacity());
+    const std::uint64_t next_ms = std::min({holds_replies ? kNeverMs : next_timeout_ms_, dismiss_workers(),
+                                            grace_.update(now_ms, has_workers(), group_), failures_.poll(now_ms),
+                                            results_ ? results_->poll(now_ms) : kNeverMs, group_.poll(now_ms)});
+    has_more = has_more || (awaits_results && results_->has_capacity()) || (holds_replies && !results_->is_full());
     return has_more || assignment_version_ != group_.assignment_version() ? now_ms : next_ms;
 }
 
@@ -78,7 +79,7 @@ std::uint64_t JobBridge::dismiss_workers() {
 // True if it stopped at the limit for one poll.
 bool JobBridge::receive() {
     for (std::size_t messages = 0; messages < kMaxRecordsPerPoll; ++messages) {
-        const auto message = socket_.receive();
+        const auto message = results_ && results_->is_full() ? std::nullopt : socket_.receive();
         if (!message) return false;
         on_message(*message);
     }

@@ -38,7 +38,9 @@ void JobResults::add(std::uint64_t wall_ms, std::uint64_t tag, std::span<const B
     // A DEALER may send nothing behind the envelope.
     const std::array<ByteView, 1> empty{};
     if (frames.empty()) frames = empty;
-    has_capacity() ? store(wall_ms, tag, frames) : waiting_.push_back({wall_ms, tag, OutgoingMessage(frames)});
+    if (has_capacity()) return store(wall_ms, tag, frames);
+    waiting_.push_back({wall_ms, tag, OutgoingMessage(frames)});
+    waiting_bytes_ += waiting_.back().message.cost_bytes();
 }
 
 void JobResults::store(std::uint64_t wall_ms, std::uint64_t tag, std::span<const ByteView> frames) {
@@ -57,6 +59,7 @@ std::uint64_t JobResults::poll(std::uint64_t now_ms) {
     while (!waiting_.empty() && producer_.has_capacity()) {
         const Waiting next = std::move(waiting_.front());
         waiting_.pop_front();
+        waiting_bytes_ -= next.message.cost_bytes();
         std::vector<ByteView> frames(next.message.frames());
         for (std::size_t i = 0; i < frames.size(); ++i) frames[i] = next.message.frame(i);
         store(next.wall_ms, next.tag, frames);

@@ -32,6 +32,8 @@ class JobResults {
 
     // No further job should start otherwise, since its reply would have to wait in memory.
     bool has_capacity() const { return waiting_.empty() && producer_.has_capacity(); }
+    // Further replies should stay with their workers.
+    bool is_full() const { return waiting_bytes_ > kMaxWaitingBytes; }
     // The job must stay in the queue until its outcome, which may come within the call.
     void add_reply(std::uint64_t wall_ms, JobId id, std::span<const ByteView> frames) {
         add(wall_ms, 2 * id + 1, frames);
@@ -44,6 +46,8 @@ class JobResults {
     std::optional<Stall> stall() const { return producer_.stall(); }
 
   private:
+    static constexpr std::size_t kMaxWaitingBytes = 1U << 20;
+
     // A tag is twice the job's id, and one more for a reply.
     struct Waiting {
         std::uint64_t wall_ms = 0, tag = 0;
@@ -60,6 +64,7 @@ class JobResults {
     MessageReader reader_{kDefaultValueFrame, {}};
     ProducerSession producer_;
     std::deque<Waiting> waiting_;
+    std::size_t waiting_bytes_ = 0;
 };
 
 }  // namespace sedge::gateway

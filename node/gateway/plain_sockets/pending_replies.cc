@@ -82,10 +82,15 @@ OutgoingMessage PendingReplies::reply_to(const Waiting& request) const {
     return message_of(request.envelope, std::array{as_bytes(reply)});
 }
 
-void PendingReplies::limit_unread(PeerId peer) {
-    std::size_t bytes = socket_.queued_bytes(peer);
-    if (bytes < kAlwaysUnreadBytes) return;
+std::size_t PendingReplies::unread_bytes() const {
+    std::size_t bytes = 0;
     for (const PeerId each : socket_.peers()) bytes += socket_.queued_bytes(each);
+    return bytes;
+}
+
+void PendingReplies::limit_unread(PeerId peer) {
+    if (socket_.queued_bytes(peer) < kAlwaysUnreadBytes) return;
+    const std::size_t bytes = socket_.queued_bytes(peer) + unread_bytes();
     // A result may be a whole image.
     if (bytes > kMaxUnreadBytes * (are_results_ ? 4 : 1)) socket_.cut_off(peer, "it does not read its replies");
 }

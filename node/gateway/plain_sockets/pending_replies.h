@@ -38,6 +38,7 @@ class PendingReplies {
     std::vector<std::uint64_t> drop_gone_peers();
     // Returns the peers whose requests have got outcomes since the last call.
     std::set<PeerId> send_replies();
+    std::size_t unread_bytes() const;
     bool waits_for(PeerId peer) const { return numbers_.contains(peer); }
 
   private:

@@ -50,7 +50,7 @@ GateOptions plain_gate_options(const gateway::ZmqEntry& entry, const EntrySecuri
         // A message that no topic can hold is received too, for an answer and for the messages around it.
         gate.limits.frame_bytes = std::max(limits::kMaxMessageBytes, 2 * entry.max_message_bytes);
         gate.limits.message_cost = message_cost(gate.limits.frame_bytes, gateway::kMaxZmqFrames);
-        if (entry.is_input()) gate.limits.turn_cost = entry.max_message_bytes;
+        gate.limits.turn_cost = entry.max_message_bytes;
         gate.limits.memory = entry.input_memory;
         gate.limits.queued_cost = kMaxPlainQueuedCost;
         gate.limits.unfinished_cost = 2 * gate.limits.message_cost;
@@ -103,11 +103,14 @@ std::uint64_t PlainSocket::poll(std::uint64_t now_ms) {
     return std::min({source_->poll(now_ms), next_sweep_ms_, next_quiet_ms_});
 }
 
-// Only a subscriber without a group. Any other peer would lose the committed records in its kernel's buffer.
+// Only a caller, or a subscriber without a group. Any other peer would lose the committed records in its kernel's
+// buffer.
 void PlainSocket::cut_off_hoarding_peers() {
     next_hoarding_check_ms_ = now_ms_ + kHoardingCheckMs;
     const bool is_awaited = entry_.output_memory != nullptr && !entry_.output_memory->line().empty();
-    if (!is_awaited || entry_.socket != gateway::SocketKind::pub || entry_.has_group()) return;
+    const bool may_cut_off =
+        entry_.is_input() ? !entry_.results.empty() : entry_.socket == gateway::SocketKind::pub && !entry_.has_group();
+    if (!is_awaited || !may_cut_off) return;
     for (const gateway::PeerId peer : established_) {
         if (queued_bytes(peer) > gateway::MemoryAccount::kSmallBytes) gate_.cut_off_if_not_reading(peer);
     }

@@ -165,8 +165,8 @@ def test_link_alter_keeps_the_other_options_and_the_key(new_node, keys):
     expect(hub, "b", write(site, "b", [b"1"]))
 
 
-def test_an_option_in_the_profile_replaces_the_one_that_init_writes(tmp_path):
+def test_an_option_in_the_profile_replaces_the_one_that_init_writes(new_node, tmp_path):
     (tmp_path / "local.toml").write_text('mqtt_listen = "127.0.0.1:1884"\n')
-    Sedge().run("init", tmp_path, "--box", "127.0.0.1")
+    Sedge(new_node()).run("init", tmp_path, "--box", "127.0.0.1")
     options = tomllib.loads((tmp_path / "boxes/127.0.0.1/sedge.toml").read_text())
     assert options["mqtt_listen"] == "127.0.0.1:1884" and options["listen"].endswith(":7701")

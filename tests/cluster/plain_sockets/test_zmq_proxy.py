@@ -8,6 +8,7 @@ import msgpack
 import zmq
 
 from harness import Mesh, Sedge, wait_until
+from harness.node import PATIENCE_S
 from harness.plain import add_proxy, free_endpoint, receive, runner_of
 from http_client import Api
 
@@ -21,6 +22,7 @@ def test_a_proxy_is_added_twice_refused_whole_and_removed(node, sockets):
         sockets.open(zmq.PUSH, front).send_multipart([b"a", b"b", b"c"])
         assert sockets.open(zmq.PULL, back).recv_multipart() == [b"a", b"b", b"c"]
         assert sedge.json("topic", "describe", "jobs")["config"]["retention"] == "1h"
+        assert [sedge.json(*words, "-c", "retention=2h")["changed"] for _ in range(2)] == [True, False]
 
         words = ["zmq", "proxy", "other", "--pattern", "pub-sub", "--frontend", front, "--backend", free_endpoint()]
         assert b"taken by the entry 'jobs.frontend'" in sedge.run(*words, ok=False).stderr
@@ -28,6 +30,34 @@ def test_a_proxy_is_added_twice_refused_whole_and_removed(node, sockets):
         assert names == ["jobs.frontend", "jobs.backend"]
         assert sedge.json("zmq", "remove", "jobs")["changed"]
         wait_until(lambda: not sedge.json("zmq", "list")["entries"], "all sockets have closed")
+
+
+def test_large_results_take_turns_and_only_a_caller_that_does_not_read_loses_them(new_node, sockets):
+    node = new_node(options=["--max-memory", "64MB"]).start()
+    front, back = add_proxy(node, "images", "req-rep", "-c", "retries=0")
+    workers = [sockets.open(zmq.REP, back) for _ in range(40)]
+    callers = [sockets.open(zmq.REQ, front) for _ in workers]
+    for number, caller in enumerate(callers):
+        caller.send(b"%d" % number)
+    image = bytes(4 << 20)
+    for worker, job in [(worker, worker.recv()) for worker in workers]:
+        worker.send_multipart([job, image], copy=False)
+    assert all(caller.recv_multipart() == [b"%d" % number, image] for number, caller in enumerate(callers))
+    assert "hung_up" not in node.log()
+
+    context = zmq.Context()
+    stalled = context.socket(zmq.DEALER)
+    stalled.rcvhwm, stalled.rcvbuf = 1, 65_536
+    stalled.connect(front)
+    try:
+        for sender, frames in [(stalled, [b"", b"stalled"])] * 20 + [(callers[0], [b"healthy"])]:
+            sender.send_multipart(frames)
+            worker = zmq.select(workers, [], [], PATIENCE_S)[0][0]
+            worker.send_multipart([worker.recv(), image], copy=False)
+        assert callers[0].recv_multipart() == [b"healthy", image]
+        wait_until(lambda: "does not read its responses" in node.log(), "the stalled caller is named")
+    finally:
+        context.destroy(0)
 
 
 def test_callers_get_their_own_results_and_a_busy_worker_is_listed(node, sockets):

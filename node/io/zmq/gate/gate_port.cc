@@ -257,7 +257,8 @@ std::size_t GatePort::allowance(ConnectionNumber number) {
 // Only for peers that expect them: output to a peer that has closed its socket resets the connection, with its
 // messages.
 void GatePort::schedule_pongs() {
-    if (!options_.answers_held_peers || paused_.empty() || are_pongs_scheduled_) return;
+    const bool is_needed = options_.answers_held_peers || options_.limits.turn_cost != 0;
+    if (!is_needed || paused_.empty() || are_pongs_scheduled_) return;
     are_pongs_scheduled_ = true;
     pong_timer_.expires_after(kHeldPongInterval);
     pong_timer_.async_wait([self = shared_from_this()](asio::error_code error) {
@@ -265,7 +266,8 @@ void GatePort::schedule_pongs() {
         if (error) return;
         self->settle();  // a sender may have stalled in its turn
         for (const ConnectionNumber number : self->paused_) {
-            if (self->budget_.scanner(number).has_heartbeats()) self->answer_held_peer(self->entries_.at(number));
+            if (self->options_.answers_held_peers && self->budget_.scanner(number).has_heartbeats())
+                self->answer_held_peer(self->entries_.at(number));
         }
         self->schedule_pongs();
     });
