@@ -10,6 +10,8 @@
 #include "client/cli/commands/stop_points.h"
 #include "client/consume/member_errors.h"
 #include "client/group_consumer.h"
+#include "client/net/connection.h"
+#include "schema/topics/log_position.h"
 #include "schema/topics/topic_pattern.h"
 
 namespace sedge::cli {
@@ -84,6 +86,7 @@ class GroupSource final : public RecordSource {
     void remove_reached(Ends& ends) override {
         const bool had_work = has_work_;
         described_.clear();
+        group_now_.reset();
         remove_own(ends);
         if (had_work || has_work_) others_moved_ms_ = monotonic_ms();
         if (!has_work_ && !ends.empty() && monotonic_ms() >= ask_group_ms_) remove_others(ends);
@@ -160,11 +163,27 @@ class GroupSource final : public RecordSource {
 
     // Beyond the end is who went on reading; or who read a log that another one has replaced, and now has to begin with that.
     bool is_reached(const Place& place, Offset next, Offset end) {
-        if (next <= end || read_.contains(place)) return next >= end;
+        if (next < end || read_.contains(place)) return next >= end;
         const auto& [topic, partition] = place;
         if (!described_.contains(topic)) described_.emplace(topic, admin_.describe_topic(topic));
         const Result<TopicInfo>& now = described_.at(topic);
-        return now.ok() && partition < now->partitions.size() && next <= now->partitions[partition].end;
+        if (!now.ok() || partition >= now->partitions.size()) return next == end;
+        return (next == end || next <= now->partitions[partition].end) && !is_of_lost_log(place, next, now->partitions[partition].epoch);
+    }
+
+    // The log that has replaced the one of the group's commit may have grown to the same length.
+    bool is_of_lost_log(const Place& place, Offset next, Epoch present) {
+        if (!group_now_) group_now_ = admin_.describe_group(group_);
+        if (!group_now_->ok()) return false;
+        const auto& offsets = (*group_now_)->offsets;
+        const auto commit = std::ranges::find_if(offsets, [&](const CommittedOffset& each) {
+            return each.partition.value == place.second && each.topic == place.first;
+        });
+        if (commit == offsets.end() || commit->offset != next || commit->last_epoch == Epoch{} || commit->last_epoch == present) return false;
+        FetchRequest check{commit->topic, commit->partition, next, 1, 0, false, false, Isolation::uncommitted};
+        LogPosition({next, commit->last_epoch}).name_in(check);
+        if (!checks_) checks_.emplace(context_.connect_options());
+        return checks_->call(check, kAskGroupMs).status.code == ErrorCode::log_changed;
     }
 
     std::vector<GroupPosition> positions() const { return consumer_ ? consumer_->positions() : std::vector<GroupPosition>(); }
@@ -225,6 +244,8 @@ class GroupSource final : public RecordSource {
     Offsets polled_;                             // the same after the records and gaps that poll() has returned
     Offsets committed_;                          // by all members, when they were last asked for
     std::map<std::string, Result<TopicInfo>> described_;  // during one remove_reached()
+    std::optional<Result<DescribeGroupResponse>> group_now_;  // likewise
+    std::optional<Connection> checks_;
     std::uint64_t commit_ms_ = 0;
     Status trouble_;                             // at the last poll()
     std::optional<std::uint64_t> trouble_since_ms_;
