@@ -47,6 +47,8 @@ class Story:
         shutil.rmtree(self.box.data)
         shutil.copytree(self.folder / "backup", self.box.data)
         self.box.start()
+        if self.entry is not self.box:  # a record before that reuses an offset, which Kafka's consumers cannot notice
+            wait_until(lambda: "older_disk" in self.box.log(), "the node knows that its disk is old")
 
     def swap(self):
         self.box.kill()

@@ -116,10 +116,12 @@ bool EndRecall::skip_to(Now now, const Topic& topic, Partition& partition, Offse
     if ((is_short || were_empty_.contains(partition.id)) &&
         !writes_.ensure_capacity(now, kLostBatchEntryBytes, RoomFor::upkeep).ok())
         return false;
+    if (is_short) appender_.flush(now, partition);
+    if (is_short && partition.start == partition.end) were_empty_.insert(partition.id);
+    // The records of this start may have filled the whole gap.
+    const bool has_new_records = partition.last_epoch == lifecycle_.epoch() && partition.recalled.second == Offset{};
+    if (has_new_records && end != Offset{} && !were_empty_.contains(partition.id)) report(now, topic);
     if (is_short) {
-        appender_.flush(now, partition);
-        if (partition.start == partition.end) were_empty_.insert(partition.id);
-        if (partition.last_epoch == lifecycle_.epoch() && !were_empty_.contains(partition.id)) report(now, topic);
         if (partition.last_epoch != lifecycle_.epoch()) partition.recalled = {partition.end, end};
         appender_.append_lost(partition, end);
     }
