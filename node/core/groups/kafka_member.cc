@@ -87,6 +87,12 @@ GroupMember after_heartbeat(GroupMember member, const ConsumerHeartbeatRequest& 
             member.session_ms = request.session_ms;
         } else if (request.owned) {
             kafka.reported = held_among(member, *request.owned);
+            // It has given up a partition, and has not heard that it may keep it. If that is revoked again, the member
+            // has nothing new to report, so the partition counts as one that it has never heard of.
+            for (auto& [id, since] : member.assigned) {
+                if (request.epoch < member.epoch && member.kafka->reported.contains(id) && !kafka.reported.contains(id))
+                    since = member.epoch;
+            }
         }
         if (request.topics) kafka.names = std::set<std::string>(request.topics->begin(), request.topics->end());
         if (request.patterns) {
