@@ -18,6 +18,7 @@ namespace {
 constexpr std::string_view kSettingsTopic = "settings";
 constexpr std::uint64_t kSettingKeys = 3;
 constexpr std::uint64_t kWritesForUs = 3'000'000, kAgreeWithinUs = 60'000'000, kStillForUs = 1'500'000;
+constexpr std::uint64_t kTopicWatchUs = 3'000'000;
 // Until then a link may still report that it has caught up with a deleted topic.
 constexpr std::uint64_t kLinksNoticeUs = 5'000'000;
 constexpr std::int64_t kYearMs = 365LL * 86'400'000;
@@ -96,6 +97,10 @@ void SettingsRun::run() {
         if (agree() != agreed) violated("a site's new topic has changed the values");
     }
     if (!compacts_ && !has_lost_writes_) check_arrivals();
+
+    // The values may be equal by chance before an idle link has noticed that its source has changed.
+    world_.pass(kTopicWatchUs);
+    agree();
 
     // Whatever its clock says, a site can change a value that it has seen. Between partitions, only timestamps order
     // two meshes' writes.
