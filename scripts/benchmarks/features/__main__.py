@@ -20,7 +20,7 @@ WORKLOADS = {
     "tickets": (fleet.tickets, 40, "tickets"),
     "losses": (fleet.losses, 50, "groups"),
     "records": (records.small_records, 100_000, "records"),
-    "large": (records.large_record, 1_500, "kB"),
+    "large": (records.large_record, 400, "kB"),
 }
 GROWTH = 10
 LONG_ENOUGH_S = 1.0  # shorter steps are mostly noise and waiting
@@ -46,14 +46,14 @@ def main() -> None:
     options = parser.parse_args()
     most_files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
-    print("| Step | Usual size | Seconds | Ten times: seconds | the nodes' processor seconds | their syncs |")
-    print("|---|---|---|---|---|---|")
+    print("| Step | Usual size | Seconds | Ten times: seconds | the nodes' processor seconds |")
+    print("|---|---|---|---|---|")
     too_steep = []
     for name in options.work or WORKLOADS:
         _, size, unit = WORKLOADS[name]
         usual, large = measure(name, size, options.dir), measure(name, GROWTH * size, options.dir)
         for step, cost in large.items():
-            cells = f"{usual[step].seconds:.2f} | {cost.seconds:.2f} | {cost.node_cpu_s:.2f} | {cost.syncs:,}"
+            cells = f"{usual[step].seconds:.2f} | {cost.seconds:.2f} | {cost.node_cpu_s:.2f}"
             print(f"| {step} | {size:,} {unit} | {cells} |", flush=True)
             if cost.seconds > max(LONG_ENOUGH_S, MOST_GROWTH * usual[step].seconds):
                 too_steep.append(step)

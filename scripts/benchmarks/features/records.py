@@ -41,7 +41,7 @@ def small_records(rig: Rig, count: int) -> None:
     with zmq.Context() as context, context.socket(zmq.PULL) as reader:
         address = f"tcp://127.0.0.1:{reader.bind_to_random_port('tcp://127.0.0.1')}"
         words = ("replay", "t", "--connect", address, "--socket", "push", "--speed", "max")
-        with rig.timed("`replay --speed max` to Python"), sedge.spawn(*words, stderr=subprocess.DEVNULL):
+        with rig.timed("`replay --speed max` to Python"), sedge.spawn(*words, stdout=subprocess.DEVNULL):
             for _ in range(2 * count):
                 reader.recv()
     with rig.timed("A link with `--key-prefix`"):

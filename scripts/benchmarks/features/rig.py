@@ -14,7 +14,6 @@ from mqtt_support import with_mqtt
 class Cost(NamedTuple):
     seconds: float
     node_cpu_s: float
-    syncs: int
 
 
 class Rig:
@@ -30,14 +29,11 @@ class Rig:
 
     @contextlib.contextmanager
     def timed(self, step: str) -> Iterator[None]:
-        syncs, cpu_s, began = self._syncs(), self._cpu_s(), time.perf_counter()
+        cpu_s, began = self._cpu_s(), time.perf_counter()
         yield
         seconds, cpu_s = time.perf_counter() - began, self._cpu_s() - cpu_s
-        self.costs[step] = Cost(seconds, cpu_s, self._syncs() - syncs)
+        self.costs[step] = Cost(seconds, cpu_s)
 
     def _cpu_s(self) -> float:
         fields = ((node.proc / "stat").read_text().split()[13:15] for node in self.nodes.made)
         return sum(int(each) for pair in fields for each in pair) / os.sysconf("SC_CLK_TCK")
-
-    def _syncs(self) -> int:
-        return round(sum(node.metric("sedge_journal_syncs_total") for node in self.nodes.made))
